@@ -916,7 +916,7 @@ export interface MemberQuery {
   repair: RepairQuery | undefined;
   toMemberId: bigint;
   challenge: Challenge | undefined;
-  hasLogin: boolean;
+  loginRevision: number;
 }
 
 /** MemberQuery as input to the encoder: omitted fields have their zero value. */
@@ -932,14 +932,14 @@ export interface MemberQueryInit {
   repair?: RepairQueryInit | undefined;
   toMemberId?: bigint | undefined;
   challenge?: ChallengeInit | undefined;
-  hasLogin?: boolean | undefined;
+  loginRevision?: number | undefined;
 }
 
 export const MemberQuery: Codec<MemberQuery, MemberQueryInit> = {
   name: 'hexkeep.peer.v1.MemberQuery',
-  fields: { clusterId: 'bigint', memberId: 'bigint', peerUrls: ['string'], partitions: 'number', hasRoutingRules: 'bool', routingRules: ['string'], knowsGrowing: 'bool', join: () => SignedMessage, repair: () => RepairQuery, toMemberId: 'bigint', challenge: () => Challenge, hasLogin: 'bool' },
+  fields: { clusterId: 'bigint', memberId: 'bigint', peerUrls: ['string'], partitions: 'number', hasRoutingRules: 'bool', routingRules: ['string'], knowsGrowing: 'bool', join: () => SignedMessage, repair: () => RepairQuery, toMemberId: 'bigint', challenge: () => Challenge, loginRevision: 'number' },
   empty(): MemberQuery {
-    return { clusterId: 0n, memberId: 0n, peerUrls: [], partitions: 0, hasRoutingRules: false, routingRules: [], knowsGrowing: false, join: undefined, repair: undefined, toMemberId: 0n, challenge: undefined, hasLogin: false };
+    return { clusterId: 0n, memberId: 0n, peerUrls: [], partitions: 0, hasRoutingRules: false, routingRules: [], knowsGrowing: false, join: undefined, repair: undefined, toMemberId: 0n, challenge: undefined, loginRevision: 0 };
   },
   encodeTo(m: MemberQueryInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
@@ -953,7 +953,7 @@ export const MemberQuery: Codec<MemberQuery, MemberQueryInit> = {
     if (m.repair !== undefined) RepairQuery.encodeTo(m.repair, w.uint32(74).fork()).ldelim();
     if (m.toMemberId !== undefined && m.toMemberId !== 0n) w.uint32(80).uint64(fromUnsigned(m.toMemberId));
     if (m.challenge !== undefined) Challenge.encodeTo(m.challenge, w.uint32(90).fork()).ldelim();
-    if (m.hasLogin === true) w.uint32(96).bool(m.hasLogin);
+    if (m.loginRevision !== undefined && m.loginRevision !== 0) writeNumber(w.uint32(96), m.loginRevision);
     return w;
   },
   encode(m: MemberQueryInit): Uint8Array {
@@ -1002,7 +1002,7 @@ export const MemberQuery: Codec<MemberQuery, MemberQueryInit> = {
           m.challenge = Challenge.decodeFrom(r, r.uint32() + r.pos);
           break;
         case 96:
-          m.hasLogin = r.bool();
+          m.loginRevision = readUint64(r);
           break;
         default:
           skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
@@ -1130,7 +1130,7 @@ export interface MemberAnswer {
   offers: ReplicaOffer[];
   dataFormat: number;
   confirms: boolean;
-  hasLogin: boolean;
+  loginRevision: number;
 }
 
 /** MemberAnswer as input to the encoder: omitted fields have their zero value. */
@@ -1147,14 +1147,14 @@ export interface MemberAnswerInit {
   offers?: readonly ReplicaOfferInit[] | undefined;
   dataFormat?: number | undefined;
   confirms?: boolean | undefined;
-  hasLogin?: boolean | undefined;
+  loginRevision?: number | undefined;
 }
 
 export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
   name: 'hexkeep.peer.v1.MemberAnswer',
-  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool', lineage: () => PeerLineage, join: () => SignedMessage, offers: [() => ReplicaOffer], dataFormat: 'number', confirms: 'bool', hasLogin: 'bool' },
+  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool', lineage: () => PeerLineage, join: () => SignedMessage, offers: [() => ReplicaOffer], dataFormat: 'number', confirms: 'bool', loginRevision: 'number' },
   empty(): MemberAnswer {
-    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false, lineage: undefined, join: undefined, offers: [], dataFormat: 0, confirms: false, hasLogin: false };
+    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false, lineage: undefined, join: undefined, offers: [], dataFormat: 0, confirms: false, loginRevision: 0 };
   },
   encodeTo(m: MemberAnswerInit, w: Writer): Writer {
     if (m.refused !== undefined && m.refused.length > 0) w.uint32(10).string(m.refused);
@@ -1169,7 +1169,7 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
     if (m.offers !== undefined) for (const v of m.offers) ReplicaOffer.encodeTo(v, w.uint32(82).fork()).ldelim();
     if (m.dataFormat !== undefined && m.dataFormat !== 0) w.uint32(88).uint32(m.dataFormat);
     if (m.confirms === true) w.uint32(96).bool(m.confirms);
-    if (m.hasLogin === true) w.uint32(104).bool(m.hasLogin);
+    if (m.loginRevision !== undefined && m.loginRevision !== 0) writeNumber(w.uint32(104), m.loginRevision);
     return w;
   },
   encode(m: MemberAnswerInit): Uint8Array {
@@ -1221,7 +1221,7 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
           m.confirms = r.bool();
           break;
         case 104:
-          m.hasLogin = r.bool();
+          m.loginRevision = readUint64(r);
           break;
         default:
           skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13]);
@@ -1722,7 +1722,7 @@ export interface Hello {
   features: number;
   resumption: Resumption | undefined;
   uptimeMs: number;
-  hasLogin: boolean;
+  loginRevision: number;
   upgradeFinishAfterMs: number;
 }
 
@@ -1739,15 +1739,15 @@ export interface HelloInit {
   features?: number | undefined;
   resumption?: ResumptionInit | undefined;
   uptimeMs?: number | undefined;
-  hasLogin?: boolean | undefined;
+  loginRevision?: number | undefined;
   upgradeFinishAfterMs?: number | undefined;
 }
 
 export const Hello: Codec<Hello, HelloInit> = {
   name: 'hexkeep.peer.v1.Hello',
-  fields: { clusterId: 'bigint', memberId: 'bigint', toMemberId: 'bigint', protocolVersion: 'number', serverVersion: 'string', partitions: 'number', startedMs: 'number', logVersion: 'number', features: 'number', resumption: () => Resumption, uptimeMs: 'number', hasLogin: 'bool', upgradeFinishAfterMs: 'number' },
+  fields: { clusterId: 'bigint', memberId: 'bigint', toMemberId: 'bigint', protocolVersion: 'number', serverVersion: 'string', partitions: 'number', startedMs: 'number', logVersion: 'number', features: 'number', resumption: () => Resumption, uptimeMs: 'number', loginRevision: 'number', upgradeFinishAfterMs: 'number' },
   empty(): Hello {
-    return { clusterId: 0n, memberId: 0n, toMemberId: 0n, protocolVersion: 0, serverVersion: '', partitions: 0, startedMs: 0, logVersion: 0, features: 0, resumption: undefined, uptimeMs: 0, hasLogin: false, upgradeFinishAfterMs: 0 };
+    return { clusterId: 0n, memberId: 0n, toMemberId: 0n, protocolVersion: 0, serverVersion: '', partitions: 0, startedMs: 0, logVersion: 0, features: 0, resumption: undefined, uptimeMs: 0, loginRevision: 0, upgradeFinishAfterMs: 0 };
   },
   encodeTo(m: HelloInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
@@ -1761,7 +1761,7 @@ export const Hello: Codec<Hello, HelloInit> = {
     if (m.features !== undefined && m.features !== 0) w.uint32(72).uint32(m.features);
     if (m.resumption !== undefined) Resumption.encodeTo(m.resumption, w.uint32(82).fork()).ldelim();
     if (m.uptimeMs !== undefined && m.uptimeMs !== 0) writeNumber(w.uint32(88), m.uptimeMs);
-    if (m.hasLogin === true) w.uint32(96).bool(m.hasLogin);
+    if (m.loginRevision !== undefined && m.loginRevision !== 0) writeNumber(w.uint32(96), m.loginRevision);
     if (m.upgradeFinishAfterMs !== undefined && m.upgradeFinishAfterMs !== 0) writeNumber(w.uint32(160), m.upgradeFinishAfterMs);
     return w;
   },
@@ -1811,7 +1811,7 @@ export const Hello: Codec<Hello, HelloInit> = {
           m.uptimeMs = readUint64(r);
           break;
         case 96:
-          m.hasLogin = r.bool();
+          m.loginRevision = readUint64(r);
           break;
         case 160:
           m.upgradeFinishAfterMs = readUint64(r);

@@ -59,7 +59,7 @@ function scene(initial: readonly PeerAddress[] = [], readIndex = async (): Promi
       repair: undefined,
       toMemberId: 0n,
       challenge: undefined,
-      hasLogin: false,
+      loginRevision: 0,
       ...query,
     });
   return {

@@ -227,7 +227,7 @@ export class MembershipWatcher {
     const peerUrls = system.store.memberTable.members.get(self)?.peerURLs;
     for (const { id, addresses } of this.peers()) {
       if (transport.peers.get(id)?.up === true) continue;
-      const query = { clusterId, memberId: self, peerUrls, hasLogin: transport.login.isEnabled };
+      const query = { clusterId, memberId: self, peerUrls, loginRevision: transport.login.revision };
       const lineage = transport.admission?.describe(id);
       const prove = (challenge: Challenge) => transport.prover.prove(challenge, id);
       for (const address of addresses) void queryMember(runtime, address, query, { lineage, prove });

@@ -88,7 +88,7 @@ function admissionOf(options: ClusterMembershipOptions, watcher: MembershipWatch
   const ask = async (): Promise<MemberAnswer[]> => {
     const answers = await queryStanding(runtime, addresses(), asker);
     // A new member asks before it listens, and so guards its port before it has the user table.
-    if (answers.some(({ hasLogin }) => hasLogin)) host.transport.login.reported();
+    for (const { loginRevision } of answers) host.transport.login.reported(loginRevision);
     return answers;
   };
   const errorOf = (contradiction: Contradiction): Error =>

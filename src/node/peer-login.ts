@@ -21,8 +21,8 @@ export interface PeerLoginOptions {
 
 export class PeerLogin implements Login {
   readonly #options: PeerLoginOptions;
-  /** Counts the reports of a login that no read of the user table has followed yet. */
-  #reports = 0;
+  /** The highest revision of a login that was reported, until a read of the user table has followed. Otherwise 0. */
+  #reported = 0;
   #neededProof: boolean;
   #isClosed = false;
 
@@ -32,12 +32,13 @@ export class PeerLogin implements Login {
     options.system.store.users.onChange(() => this.#changed());
   }
 
-  get isEnabled(): boolean {
-    return this.#options.system.store.users.enabled;
+  get revision(): number {
+    const { enabled, revision } = this.#options.system.store.users;
+    return enabled ? revision : 0;
   }
 
   get needsProof(): boolean {
-    return this.isEnabled || this.#options.isRequired || this.#reports > 0;
+    return this.revision > 0 || this.#options.isRequired || this.#reported > 0;
   }
 
   get hasJoinToken(): boolean {
@@ -50,10 +51,16 @@ export class PeerLogin implements Login {
     return [system.store.users.secret, ...joinTokens()].filter(({ length }) => length > 0);
   }
 
-  /** Anyone may report a login, because that only causes challenges until this member's state is known to be current. */
-  reported(): void {
-    if (this.isEnabled || this.#options.isSoleVoter()) return;
-    const isFirst = ++this.#reports === 1;
+  /**
+   * Anyone may report a login, because that only causes challenges until this member's state is known to be current. A report
+   * from an older state is ignored: its sender has missed the end of the login, and nobody has its key any more.
+   */
+  reported(revision: number): void {
+    const { system, isSoleVoter } = this.#options;
+    const { users } = system.store;
+    if (users.enabled || revision <= Math.max(users.revision, this.#reported) || isSoleVoter()) return;
+    const isFirst = this.#reported === 0;
+    this.#reported = revision;
     this.#changed();
     if (isFirst) void this.#catchUp();
   }
@@ -65,10 +72,10 @@ export class PeerLogin implements Login {
   async #catchUp(): Promise<void> {
     const { system, runtime } = this.#options;
     const read = async (): Promise<typeof AGAIN | undefined> => {
-      const reports = this.#reports;
+      const reported = this.#reported;
       await system.readIndex();
-      if (this.#reports > reports) return AGAIN;
-      this.#reports = 0;
+      if (this.#reported > reported) return AGAIN;
+      this.#reported = 0;
       this.#changed();
       return undefined;
     };

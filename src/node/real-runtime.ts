@@ -31,6 +31,11 @@ export interface RealRuntimeOptions {
    */
   readonly peerTls?: TlsIdentity | undefined;
   /**
+   * The TLS identity of the client listeners, if both they and the peer listeners have a CA file.
+   * @internal
+   */
+  readonly clientTls?: TlsIdentity | undefined;
+  /**
    * The addresses at which the member listens for peers.
    * @internal
    */
@@ -56,7 +61,7 @@ export function createRealRuntime(options: RealRuntimeOptions): Runtime {
     network: new GrpcNetwork({
       silenceMs: options.electionMs,
       isProxied: options.isProxied,
-      tls: options.peerTls && { identity: options.peerTls, logger },
+      tls: options.peerTls && { identity: options.peerTls, logger, clients: options.clientTls },
       listening: { listed: options.peerAddresses, warn: (message) => logger.warn({}, message) },
     }),
     logger,
@@ -65,14 +70,20 @@ export function createRealRuntime(options: RealRuntimeOptions): Runtime {
 }
 
 /** The options of a runtime that a node's configuration does not determine. */
-export type RuntimeOptions = Omit<RealRuntimeOptions, 'electionMs' | 'peerTls' | 'peerAddresses' | 'unsafeNoFsync'>;
+export type RuntimeOptions = Omit<
+  RealRuntimeOptions,
+  'electionMs' | 'peerTls' | 'clientTls' | 'peerAddresses' | 'unsafeNoFsync'
+>;
 
-/** Creates a real runtime that matches `config`. Rejects with ConfigError if the peer TLS files are unusable. */
+/** Creates a real runtime that matches `config`. Rejects with ConfigError if the TLS files are unusable. */
 export async function openRuntime(config: NodeConfig, options: RuntimeOptions): Promise<Runtime> {
+  const { peerTls, clientTls } = config;
+  const hasBothCas = peerTls?.trustedCaFile !== undefined && clientTls?.trustedCaFile !== undefined;
   return createRealRuntime({
     ...options,
     electionMs: config.electionMs,
-    peerTls: config.peerTls && (await sharedIdentity(config.peerTls, 'peers')),
+    peerTls: peerTls && (await sharedIdentity(peerTls, 'peers')),
+    clientTls: hasBothCas ? await sharedIdentity(clientTls, 'clients') : undefined,
     peerAddresses: config.listenPeerUrls.map(addressOf),
     unsafeNoFsync: config.unsafeNoFsync,
   });

@@ -372,7 +372,7 @@ export interface Link {
   close(): void;
   /** Payload bytes so far, including those of an incomplete frame. They tell a slow link from a silent one. */
   readonly receivedBytes?: number;
-  /** Whether the dialing side has presented a certificate of the peer CA. Only the accepting side has it. */
+  /** Whether the dialing side has presented a certificate that only members have. Only the accepting side has it. */
   readonly isCertified?: boolean;
   /** Sets how long the other side may be unresponsive before the link closes. The default is about an election timeout. */
   setSilenceTimeout?(ms: number): void;
@@ -386,6 +386,8 @@ export interface Listener {
 export interface Network {
   listen(address: string, accept: (link: Link) => void): Promise<Listener>;
   dial(address: string): Link;
+  /** Whether the certificate of a client passes for a peer's, and certificates therefore prove no membership. */
+  readonly admitsClients?: boolean;
 }
 
 export interface LogFields {

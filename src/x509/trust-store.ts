@@ -60,6 +60,13 @@ export class TrustStore {
     return other === this || other.anchors.every((anchor) => this.has(anchor));
   }
 
+  /** Whether this store has an anchor of `other` or the issuer of one, and so accepts what that anchor has issued. */
+  overlaps(other: TrustStore): boolean {
+    return other.anchors.some(
+      (anchor) => this.has(anchor) || this.issuersOf(anchor).some((issuer) => anchor.isSignedBy(issuer)),
+    );
+  }
+
   /** A store with the anchors of both. It is this one if `other` adds nothing. */
   with(other: TrustStore): TrustStore {
     if (this.includes(other)) return this;

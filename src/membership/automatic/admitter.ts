@@ -15,6 +15,8 @@ const REASONS_MAX = 256;
 const ABSENT_TIMEOUTS = 10;
 const HOLDS_LOST_WRITES =
   'a partition recovery removed this member, so its data may be the only copy of acknowledged writes: save it if needed with "kvctl snapshot save FILE --data-dir DIR --accept-data-loss", then restart with an empty data directory';
+const MAY_BE_CLIENT =
+  'the cluster has a login, and its peers and clients share a CA, so a certificate does not show that this node may join: set --peer-cert-allowed-cn or --join-token-file on all members';
 
 const nameOf = ({ ID, name }: Member): string => `member ${ID.toString(16)} (${JSON.stringify(name)})`;
 
@@ -58,10 +60,12 @@ export class Admitter {
 
   async #admit({ memberId, name, peerUrls, removed, replaces }: JoinCandidate, term: number): Promise<string> {
     const context = this.#context;
-    const { router, channel, clusterId, config, runtime } = context;
+    const { router, channel, clusterId, config, runtime, settings } = context;
     if (memberId === 0n || addressesOf(peerUrls).length < peerUrls.length)
       return 'the join request has no member ID or an invalid peer URL: check --initial-advertise-peer-urls';
     await router.system.readIndex();
+    const mayBeClient = settings.tokens().length === 0 && runtime.network.admitsClients === true;
+    if (mayBeClient && router.system.store.users.enabled) return MAY_BE_CLIENT;
     if (router.system.store.placement.recovery?.lost.some((lost) => lost.memberId === removed))
       return HOLDS_LOST_WRITES;
     // The request may be old, or come from a node with a wrong URL. Only the node that is at that URL now may take it.
@@ -79,7 +83,7 @@ export class Admitter {
       return `${nameOf(namesake)} has the same name but other peer URLs: remove it, or choose another --name`;
     // M19: a ready newcomer lets the operator stop the next machine. With a size file, a member returns under its name.
     const [down] = this.#absences.downVoters;
-    if (down !== undefined && !replaces && !this.#successors.has(memberId) && context.settings.size === undefined) {
+    if (down !== undefined && !replaces && !this.#successors.has(memberId) && settings.size === undefined) {
       const outcome = await this.#absences.removeDeadVoter(term);
       if (outcome === 'removing') {
         if (this.#successors.size >= REASONS_MAX) this.#successors.clear();

@@ -11,19 +11,19 @@ import { type Claim, type ProofKey, signatureOf } from './prover.js';
 
 /** What a member knows about its cluster's login. */
 export interface Login {
-  /** Whether authentication is enabled in this member's state. */
-  readonly isEnabled: boolean;
+  /** The revision of this member's user table, or 0 if authentication is disabled in it. */
+  readonly revision: number;
   /** Whether those who connect must prove that they are members. It is true while the state may lack a login. */
   readonly needsProof: boolean;
   /** Whether a member of another bootstrap of this cluster has a way to prove itself. */
   readonly hasJoinToken: boolean;
   keys(): readonly ProofKey[];
-  /** Called when another node reports that the cluster has a login. */
-  reported(): void;
+  /** Called with the `revision` that another node reports. */
+  reported(revision: number): void;
 }
 
 export const NO_LOGIN: Login = {
-  isEnabled: false,
+  revision: 0,
   needsProof: false,
   hasJoinToken: false,
   keys: () => [],
@@ -58,7 +58,10 @@ export class Gate {
       connection.onFrame = () => connection.closeMalformed('it sent a frame before its proof was accepted');
       if (proof === undefined) return done('unanswered');
       if (this.#isSigned(claim, proof)) return done('proven');
-      void this.#callBack(claim).then((isConfirmed) => {
+      // The limit of accepted connections thus also limits the calls back.
+      const closed = new AbortController();
+      connection.onClose = () => closed.abort();
+      void this.#callBack(claim, closed.signal).then((isConfirmed) => {
         if (connection.isInUse) connection.guard(() => done(isConfirmed ? 'proven' : 'unproven'));
       });
     };
@@ -73,12 +76,12 @@ export class Gate {
   }
 
   /** Resolves to true as soon as the member confirms at one of its addresses that it has received the challenge. */
-  #callBack({ clusterId, from, to, nonce }: Claim): Promise<boolean> {
+  #callBack({ clusterId, from, to, nonce }: Claim, signal: AbortSignal): Promise<boolean> {
     const { runtime, addressesOf } = this.#options;
     const query = { clusterId, memberId: to, challenge: { nonce } };
     return new Promise((resolve) => {
       const ask = async (address: string): Promise<void> => {
-        if ((await queryMember(runtime, address, query))?.confirms === true) resolve(true);
+        if ((await queryMember(runtime, address, query, { signal }))?.confirms === true) resolve(true);
       };
       void Promise.all(addressesOf(from).map(ask)).then(() => resolve(false));
     });

@@ -84,7 +84,7 @@ export class Handshakes {
   /** An invitation is a query, because releases before 0.3.0 would take a Hello for a restart. [compat:peer] */
   query(toMemberId: NodeId = 0n): MemberQueryInit {
     const { clusterId, self, login } = this;
-    return { clusterId, memberId: self, knowsGrowing: true, toMemberId, hasLogin: login.isEnabled };
+    return { clusterId, memberId: self, knowsGrowing: true, toMemberId, loginRevision: login.revision };
   }
 
   sendHello(connection: Connection, to: NodeId, resumption: Resumption | undefined): void {
@@ -98,7 +98,7 @@ export class Handshakes {
       logVersion: NEWEST_CLUSTER_VERSION,
       resumption,
       uptimeMs: 1 + Math.round(this.#runtime.clock.monotonicMs() - this.runsSinceMs),
-      hasLogin: this.login.isEnabled,
+      loginRevision: this.login.revision,
       ...this.#settings,
     };
     connection.send({ hello, lineage: this.admission?.describe(to) });

@@ -21,10 +21,12 @@ export function decodeOrEmpty(bytes: Uint8Array): Frame {
   }
 }
 
-/** A query with a lineage can change or stop its receiver, which may therefore demand a proof. */
-export interface Contact {
-  readonly lineage: PeerLineageInit | undefined;
-  prove(challenge: Challenge): FrameInit;
+export interface QueryOptions {
+  /** A query with a lineage can change or stop its receiver, which may therefore demand a proof. */
+  readonly lineage?: PeerLineageInit | undefined;
+  readonly prove?: (challenge: Challenge) => FrameInit;
+  /** Ends the query without a response. */
+  readonly signal?: AbortSignal;
 }
 
 /** Resolves to the response of the node at `address`; undefined when none comes in time. */
@@ -32,7 +34,7 @@ export function queryMember(
   runtime: Pick<Runtime, 'network' | 'timers'>,
   address: string,
   query: MemberQueryInit,
-  contact?: Contact,
+  { lineage, prove, signal }: QueryOptions = {},
 ): Promise<MemberAnswer | undefined> {
   return new Promise((resolve) => {
     const link = runtime.network.dial(address);
@@ -46,14 +48,15 @@ export function queryMember(
     };
     const timer = runtime.timers.after(RESPONSE_TIMEOUT_MS, () => end(undefined));
     link.onClose(() => end(undefined));
-    let prover = contact;
+    signal?.addEventListener('abort', () => end(undefined));
+    let isChallenged = false;
     link.onFrame((bytes) => {
       const { answer, challenge } = decodeOrEmpty(bytes);
-      if (challenge === undefined || prover === undefined) return end(answer);
-      link.send(Frame.encode(prover.prove(challenge)));
-      prover = undefined;
+      if (challenge === undefined || prove === undefined || isChallenged) return end(answer);
+      isChallenged = true;
+      link.send(Frame.encode(prove(challenge)));
     });
-    link.send(Frame.encode({ query: { ...query, knowsGrowing: true }, lineage: contact?.lineage }));
+    link.send(Frame.encode({ query: { ...query, knowsGrowing: true }, lineage }));
   });
 }
 

@@ -216,7 +216,7 @@ export class Transport {
     const { query, hello, lineage } = frame;
     const sender = query ?? hello;
     const isOwnCluster = sender?.clusterId === this.#options.clusterId;
-    if (isOwnCluster && sender.hasLogin) login.reported();
+    if (isOwnCluster) login.reported(sender.loginRevision);
     if (connection.link.isCertified === true || this.#isPublic(frame)) return this.#dispatch(connection, frame);
     if (!login.needsProof) {
       connection.isUnproven = true;
@@ -266,8 +266,8 @@ export class Transport {
     const isCallback = query.challenge !== undefined;
     const answer = isCallback ? this.prover.confirm(query) : this.#events.query(query, connection.link, lineage);
     if (answer === undefined) return;
-    const hasLogin = this.login.isEnabled;
-    connection.send({ answer: { ...answer, hasLogin, lineage: this.admission?.describe(query.memberId) } });
+    const loginRevision = this.login.revision;
+    connection.send({ answer: { ...answer, loginRevision, lineage: this.admission?.describe(query.memberId) } });
     connection.close('the query is complete');
     if (lineage !== undefined && query.clusterId === this.#options.clusterId) this.admission?.examine(lineage);
   }

@@ -42,10 +42,10 @@ const silenceMs = 600_000;
 
 let address: string;
 /** Starts a listener that echoes each frame. */
-async function serve(identity: TlsIdentity): Promise<void> {
+async function serve(identity: TlsIdentity, clients?: TlsIdentity): Promise<void> {
   const [port] = await freePorts(1);
   address = `https://127.0.0.1:${port}`;
-  listener = await new GrpcNetwork({ silenceMs, tls: { identity, logger } }).listen(address, (link) => {
+  listener = await new GrpcNetwork({ silenceMs, tls: { identity, logger, clients } }).listen(address, (link) => {
     links.push(link);
     link.onFrame((frame) => link.send(frame));
   });
@@ -230,6 +230,26 @@ it('takes a certificate for a proof of membership only if the listener has verif
     await serve(identity);
     expect(await request(dialer)).toBe('hello');
     expect(links.at(-1)?.isCertified).toBe(isCertified);
+    await listener?.close();
+  }
+});
+
+it('takes no certificate for a proof of membership if that of a client would pass too', async () => {
+  const files = authority.issue('member');
+  const dialer = by(await identify(files));
+  const below = authority.issue('Client CA', { usages: ['ca'], hosts: [] });
+  const namesake = stranger.issue('Test CA', { usages: ['ca'], hosts: [] }, null);
+  for (const [clientCa, names, isCertified] of [
+    [authority.caFile, {}, false],
+    [below.certFile, {}, false],
+    [authority.caFile, { allowedCommonNames: ['member'] }, true],
+    [authority.caFile, { allowedHosts: ['localhost'] }, true],
+    [stranger.caFile, {}, true],
+    [namesake.certFile, {}, true],
+  ] as const) {
+    await serve(await identify(files, names), await identify(files, { trustedCaFile: clientCa }));
+    expect(await request(dialer)).toBe('hello');
+    expect(links.at(-1)?.isCertified, `${clientCa} ${JSON.stringify(names)}`).toBe(isCertified);
     await listener?.close();
   }
 });

@@ -60,6 +60,8 @@ export interface NetworkOptions {
 export interface PeerTls {
   readonly identity: TlsIdentity;
   readonly logger: Logger;
+  /** The identity of the member's client listeners, if they have a CA file. */
+  readonly clients?: TlsIdentity | undefined;
 }
 
 const portOf = (address: string): number => Number(address.slice(address.lastIndexOf(':') + 1));
@@ -125,13 +127,20 @@ export class GrpcNetwork implements Network {
     this.#livenessTimer = undefined;
   }
 
+  get admitsClients(): boolean {
+    if (this.#tls?.clients === undefined) return false;
+    const { identity, clients } = this.#tls;
+    const { allowedCommonNames = [], allowedHosts = [] } = identity.config;
+    return allowedCommonNames.length + allowedHosts.length === 0 && identity.trust.overlaps(clients.trust);
+  }
+
   async listen(address: string, accept: (link: Link) => void): Promise<Listener> {
     const accepted = new Set<PeerLink>();
     const { trustedCaFile, selfMade } = this.#tls?.identity.config ?? {};
     // The TLS acceptor then serves only callers with a certificate of that CA. One of a public CA would prove nothing.
-    const isCertified = isSecure(address) && trustedCaFile !== undefined && selfMade === undefined;
+    const isVerified = isSecure(address) && trustedCaFile !== undefined && selfMade === undefined;
     const serve = (socket: Socket): void => {
-      const link = new AcceptedLink(socket, this.#assembling, accept, isCertified);
+      const link = new AcceptedLink(socket, this.#assembling, accept, isVerified && !this.admitsClients);
       accepted.add(link);
       this.#watch(link);
       socket.once('close', () => {

@@ -5,9 +5,11 @@ import { peerUrlOf, SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { nodeDeps } from '../../../jepsen-lite/sim/node-deps.js';
 import { StatefulSet } from '../../../jepsen-lite/sim/stateful-set.js';
 import { type Attempt, Stranger, TACTICS } from '../../../jepsen-lite/sim/stranger.js';
+import { Frame } from '../../../proto/gen/peer.js';
 import type { Client } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
 import type { Node } from '../../../src/node/node.js';
+import type { Link } from '../../../src/runtime/ports.js';
 import { HEALTHY_MS } from '../membership/membership-scene.js';
 
 const ROOT = { username: 'root', password: 'pw' };
@@ -217,6 +219,26 @@ describe('a stranger is kept out', () => {
   });
 });
 
+it('a stranger causes no more calls back than it keeps connections open', async () => {
+  const scene = await Scene.of(true);
+  const stranger = await scene.stranger();
+  scene.crash('n3');
+  let callsBack = 0;
+  const holdCallBack = (link: Link): void =>
+    link.onFrame((bytes) => {
+      if (Frame.decode(bytes).query?.challenge === undefined) return;
+      callsBack++;
+      link.onClose(() => callsBack--);
+    });
+  await scene.wait(scene.machine('n3').runtime().network.listen('n3:2380', holdCallBack));
+  const visits = Array.from({ length: 20 }, () => stranger.connect({ at: 'n1', as: 'n3', tactic: 'signs nothing' }));
+  await scene.world.advance(100);
+  expect(callsBack).toBe(20);
+  for (const { link } of visits.slice(1)) link.close();
+  await scene.world.advance(100);
+  expect(callsBack).toBe(1);
+});
+
 describe('members of a cluster with a login', () => {
   it('enable it and reconnect without an election or a refusal', async () => {
     const scene = await Scene.of(false);
@@ -239,6 +261,17 @@ describe('members of a cluster with a login', () => {
     expect(scene.areConnected).toBe(true);
     await scene.restart(name);
     await scene.world.until('all are connected', 3_000, () => scene.areConnected);
+  });
+
+  it.each(['n2', 'n3'])('take back %s, which has missed the end of the login and cannot be dialed', async (name) => {
+    const scene = await Scene.of(true, (scene) => scene.hide(name));
+    await scene.world.advance(6_000);
+    scene.crash(name, false);
+    await scene.wait(scene.via('n1').users.disable());
+    scene.credentials = undefined;
+    await scene.restart(name);
+    await scene.world.until('all are connected', 3_000, () => scene.areConnected);
+    expect(scene.refusals).toEqual([]);
   });
 
   it('admit a new member once they can dial it, and say so until then', async () => {
