@@ -7,6 +7,7 @@ import { fakeRouter } from '../../test/support/fakes/router.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
+import { AbandonedRevisions } from '../mvcc/tables/abandoned-revisions.js';
 import type { CallContext } from '../rpc/handlers.js';
 import type { NodeServices } from './node-services.js';
 import { Reads } from './reads.js';
@@ -30,6 +31,7 @@ function setup(revisions: readonly number[], atFirst: KeyRoutes) {
       revision,
       sizeBytes: 0,
       compactRevision: 0,
+      abandoned: new AbandonedRevisions(),
       routing: { ownsKeys: true },
       rangeFast: RangeResponse.empty,
       countMax: () => 0,

@@ -24,6 +24,7 @@ import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { isInKeyOrder } from '../mvcc/eval/range-response.js';
 import { checkRange, checkTxn } from '../mvcc/eval/request-checks.js';
 import type { RangeSource } from '../mvcc/read/range-streams.js';
+import { compactionCovering } from '../mvcc/tables/abandoned-revisions.js';
 import { areClosedRevisionsUsable } from '../placement/routing/router.js';
 import type { Routes } from '../placement/routing/router-types.js';
 import { type AdmissionQueue, admissionQueueOf, GET, type ReadEstimate } from '../rpc/admission-queue.js';
@@ -204,9 +205,10 @@ export class Reads {
    * It is 0 without a leader, because such a read must not need a quorum.
    */
   #expectedRevision({ request }: ReadRequest, groups: readonly GroupHandle[]): number {
-    const { revisions } = this.#services;
+    const { revisions, router } = this.#services;
     if (revisions === undefined || groups.some(lacksLeader)) return 0;
-    const bound = isTxn(request) || request.maxModRevision > revisions.known ? 0 : request.maxModRevision;
+    const filtered = isTxn(request) || request.maxModRevision > revisions.known ? 0 : request.maxModRevision;
+    const bound = compactionCovering(router.system.store.abandoned.ranges, filtered);
     return groups.reduce((highest, { store }) => Math.max(highest, store.compactRevision), bound);
   }
 

@@ -1,5 +1,6 @@
 // Manages all watches of a node.
 
+import type { AbandonedRange } from '../../proto/gen/snapshot.js';
 import { getOrAdd } from '../collections.js';
 import { errors, invariant } from '../errors.js';
 import { features, isEnabled } from '../features.js';
@@ -7,6 +8,7 @@ import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { watchSpan } from '../mvcc/format/key-range.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
+import { isInside } from '../mvcc/tables/abandoned-revisions.js';
 import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 import type { FeedSource } from './feed-source.js';
@@ -98,8 +100,8 @@ export class Hub implements StreamHost, ReroutingHost {
   readonly #progressIntervalMs: number;
   readonly #progressTimer: Timer;
   readonly #rerouting: WatchRerouting;
-  /** The end of the last skip for which watches were cancelled. Later roles may repeat it. */
-  #cancelledUntil = 0;
+  /** The newest skip in the role of any group. A partition here may deliver later writes before the system group has it. */
+  #skipped: AbandonedRange = { after: 0, until: 0 };
 
   constructor(options: WatchHubOptions) {
     this.#router = options.router;
@@ -116,7 +118,11 @@ export class Hub implements StreamHost, ReroutingHost {
     options.router.system.store.onCompact((revision) => {
       for (const feed of this.#allFeeds) feed.advancePast(revision);
     });
-    options.router.system.store.standby.onChange(() => this.#cancelAbandoned());
+    for (const { store } of new Set([options.router.system, ...options.router.groups])) {
+      const followRole = (): void => this.#cancelAbandoned(store.standby.role.abandoned);
+      followRole();
+      store.standby.onChange(followRole);
+    }
     const checkIntervalMs = Math.max(1, this.#progressIntervalMs / PROGRESS_CHECKS);
     this.#progressTimer = options.runtime.timers.every(checkIntervalMs, () => this.#notifyProgress());
   }
@@ -189,14 +195,13 @@ export class Hub implements StreamHost, ReroutingHost {
   }
 
   /** Cancels the client watches that wait at a standby for a revision which its forced promotion has skipped. */
-  #cancelAbandoned(): void {
-    const { abandoned } = this.#router.system.store.standby.role;
-    if (abandoned === undefined || abandoned.until === this.#cancelledUntil) return;
-    this.#cancelledUntil = abandoned.until;
+  #cancelAbandoned(abandoned: AbandonedRange | undefined): void {
+    if (abandoned === undefined || abandoned.until <= this.#skipped.until) return;
+    this.#skipped = abandoned;
     const streams = [...this.#streams].filter(({ crossesSkips }) => !crossesSkips);
     for (const watcher of streams.flatMap(({ watchers }) => [...watchers])) {
       const { feed, state, nextRevision } = watcher;
-      if (state === 'closed' || nextRevision <= abandoned.after || nextRevision >= abandoned.until) continue;
+      if (state === 'closed' || !isInside(abandoned, nextRevision)) continue;
       feed.remove(watcher);
       watcher.receiver.compacted(watcher, abandoned.until);
     }
@@ -226,7 +231,8 @@ export class Hub implements StreamHost, ReroutingHost {
   }
 
   notAbandoned(revision: number): number {
-    return this.#router.system.store.abandoned.next(revision);
+    const earliest = isInside(this.#skipped, revision) ? this.#skipped.until : revision;
+    return this.#router.system.store.abandoned.next(earliest);
   }
 
   *allWatchers(): Generator<Watcher> {

@@ -14,6 +14,10 @@ export type AbandonedView = Readonly<Omit<AbandonedRevisions, 'load' | 'store' |
 export const compactionCovering = (ranges: readonly AbandonedRange[], compactRevision: number): number =>
   Math.max(compactRevision, ranges.at(-1)?.until ?? compactRevision);
 
+/** The ends of a range are not abandoned: the history stops at one, and continues at the other. */
+export const isInside = ({ after, until }: AbandonedRange, revision: number): boolean =>
+  after < revision && revision < until;
+
 /** Adds a range to sorted and disjoint ones, and joins it with those that it overlaps. */
 export function withRange(ranges: readonly AbandonedRange[], added: AbandonedRange): readonly AbandonedRange[] {
   if (added.until <= added.after) return ranges;
@@ -58,7 +62,7 @@ export class AbandonedRevisions {
 
   /** The first revision at or after `revision` that is not abandoned. */
   next(revision: number): number {
-    for (const { after, until } of this.ranges) if (after < revision && revision < until) return until;
+    for (const range of this.ranges) if (isInside(range, revision)) return range.until;
     return revision;
   }
 

@@ -1,11 +1,12 @@
 // Without flags, every recovery continues above all earlier revisions, and cancels the watches that have seen lost ones.
 
 import { buffer } from 'node:stream/consumers';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { isToldOfCompaction } from '../../../jepsen-lite/search/recoveries/plain-watchers.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { BY_DEFAULT, restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
 import { type OpenSaved, openFile, saveSnapshot } from '../../../jepsen-lite/sim/saved-data.js';
+import { KVService, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { withStoppedMembers } from '../../../src/backup/offline/stopped-members.js';
 import type { RestoreOptions } from '../../../src/backup/restore.js';
 import { encodeSnapshot } from '../../../src/backup/snapshot-file.js';
@@ -178,3 +179,66 @@ it.each(LAYOUTS)('a forced promotion with %s cancels the watches that have seen 
     expect(await isToldOfCompaction(operatorOf(standby), '', kept)).toBe(false);
   }, layout),
 );
+
+it("cancels the watches of a promoted partition before the member's system group has the promotion", () =>
+  withStandby(
+    async (scene, source, standby) => {
+      await operatorOf(source).kv.put('key', 'kept');
+      await scene.sleep(1_000);
+      scene.separate();
+      const { revision: lost } = await operatorOf(source).kv.put('key', 'lost');
+      scene.powerOff(source);
+      const isTold = (): Promise<boolean> => isToldOfCompaction(operatorOf(standby), '', lost + 1);
+      const waiting = isTold();
+      await scene.sleep(500);
+      const { system } = standby.node('s1')!.services.router;
+      const { promise: released, resolve: release } = Promise.withResolvers<void>();
+      const propose = system.propose.bind(system);
+      vi.spyOn(system, 'propose').mockImplementation((...args) => released.then(() => propose(...args)));
+      const promoted = promote(standby, { force: true, bumpByClock: true });
+      expect([await waiting, await isTold(), system.store.standby.isReadOnly]).toEqual([true, true, true]);
+      release();
+      await promoted;
+    },
+    { partitions: 0, grows: true },
+  ));
+
+/** Clients page through a list at the revision of its first response, and watch from the next one. */
+async function expectUsableHeaders(client: Client): Promise<void> {
+  const { kv } = client;
+  const staleGet = { key: Buffer.from('key'), serializable: true };
+  const headers = {
+    staleKey: (await client.call(KVService.range, staleGet, 'read')).header,
+    staleTxn: (await client.call(KVService.txn, { success: [{ requestRange: staleGet }] }, 'read')).header,
+    stale: (await kv.prefix('', { serializable: true })).header,
+    status: (await client.call(MaintenanceService.status, {}, 'read')).header,
+    hash: (await client.call(MaintenanceService.hashKV, {}, 'read')).header,
+    list: (await kv.prefix('')).header,
+  };
+  for (const [name, header] of Object.entries(headers)) {
+    const revision = header?.revision ?? 0;
+    expect(revision, name).toBeGreaterThan(3e13);
+    expect((await kv.prefix('', { revision })).kvs.length, name).toBeGreaterThan(0);
+  }
+  const isTold = isToldOfCompaction(client, '', (headers.stale?.revision ?? 0) + 1);
+  await kv.put('next', '');
+  expect(await isTold).toBe(false);
+}
+
+describe.each(LAYOUTS)('the first responses with %s name no skipped revision', (_, layout) => {
+  it.each([1, 3])('after a restore of %i members', async (size) => {
+    const { scene, file } = await saved(layout, size);
+    await scene.restore(file);
+    await scene.ready();
+    await scene.call(expectUsableHeaders, scene.cluster.names.at(-1));
+  });
+
+  it('after a forced promotion', () =>
+    withStandby(async (scene, source, standby) => {
+      await operatorOf(source).kv.put('key', '');
+      await scene.sleep(1_000);
+      scene.powerOff(source);
+      await promote(standby, { force: true, bumpByClock: true });
+      await expectUsableHeaders(operatorOf(standby));
+    }, layout));
+});
