@@ -51,8 +51,12 @@ export class RestoreRecord {
 
   async #entriesIn(path: string): Promise<Entry[]> {
     const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return '';
-      throw new ConfigError(`the record of earlier restores is unreadable: ${error.message}`);
+      // Another account may have written it. The restore is then as safe as that of a copied snapshot.
+      if (error.code !== 'ENOENT')
+        warn(
+          `the record of earlier restores is unreadable, so only the clock keeps this one above them: ${error.message}`,
+        );
+      return '';
     });
     return (text.match(/[^\r\n]+/g) ?? []).map((line) => {
       const [, revision, member = ''] = /^(\d{1,16}) (.*)$/.exec(line) ?? [];
@@ -61,7 +65,7 @@ export class RestoreRecord {
     });
   }
 
-  /** Resolves to 0 without a record. Rejects with ConfigError if it is unreadable. */
+  /** Resolves to 0 without a readable record. Rejects with ConfigError if it is malformed. */
   async highest(): Promise<number> {
     return (await this.#entries()).reduce((highest, { revision }) => Math.max(highest, revision), 0);
   }
@@ -71,10 +75,10 @@ export class RestoreRecord {
     try {
       if (!(await stat(this.#snapshot).catch(() => undefined))?.isFile()) return;
       // The members of one cluster share a revision, but no member may get it twice.
-      const earlier = (await this.#entries()).findLast(
+      const earlier = (isGiven ? await this.#entries() : []).findLast(
         (one) => one.revision > revision || (one.revision === revision && one.member === member),
       );
-      if (isGiven && earlier !== undefined)
+      if (earlier !== undefined)
         warn(
           `an earlier restore has continued at revision ${earlier.revision}. If that cluster has served the same clients, fencing tokens repeat: restore all members again without --continue-at`,
         );

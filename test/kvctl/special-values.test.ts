@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync } from 'node:fs';
+import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../src/client/index.js';
@@ -112,6 +112,14 @@ describe('a restore', () => {
       expect(await continuation('--bump-revision=0')).toBe(0);
     },
   );
+
+  test('uses the clock if the record beside the snapshot can be neither read nor written', async () => {
+    mkdirSync(pathOf('closed/.hexkeep-restores'), { recursive: true });
+    cpSync(pathOf('snapshot'), pathOf('closed/snapshot'));
+    const { stderr } = await kvctl('snapshot restore', pathOf('closed/snapshot'), `--data-dir=${pathOf('closed/new')}`);
+    expect(stderr).toContain('only the clock keeps this one above them');
+    expect(continuationIn(stderr)).toBeGreaterThan(1e13);
+  });
 
   test('continues above an earlier one whose clock was ahead, if its record or its directory is left', async () => {
     const ahead = 2 ** 50;
