@@ -4,6 +4,7 @@ import { DEVICE_ERRORS } from '../../src/errors/failed-reads.js';
 import { ConfigError, CorruptionError, RemovedError } from '../../src/errors.js';
 import { systemCodeOf } from '../../src/runtime/io-errors.js';
 import { escapeControlCharacters } from '../../src/terminal-text.js';
+import { LostProtectionError } from './protections/lost-protection-error.js';
 
 const WRONG_PATH = 'check this path, and the flag that names it, such as --data-dir, --wal-dir or --log-outputs';
 const BAD_DISK = 'the disk reports an error; check it (dmesg) before this member is started again';
@@ -38,7 +39,7 @@ export function fatalLine(error: unknown, debug: boolean, hints: readonly string
   const trace = debug && error instanceof Error ? error.stack : undefined;
   const stack = trace === undefined ? '' : `${trace.split('\n').map(escapeControlCharacters).join('\n')}\n`;
   const known = error instanceof ConfigError || error instanceof CorruptionError || error instanceof RemovedError;
-  if (error instanceof ConfigError && hints.length > 0)
+  if (error instanceof ConfigError && !(error instanceof LostProtectionError) && hints.length > 0)
     return `kvd: ${message} (${oneLine(hints.join('; '))})\n${stack}`;
   if (known) return `kvd: ${message}\n${stack}`;
   const code = systemCodeOf(error);

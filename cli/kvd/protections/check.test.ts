@@ -85,6 +85,10 @@ describe('a member does not start with a protection', () => {
   it.each<Refusal>([
     [{ file: 'auth-root-pasword-file: p' }, /auth-root-pasword-file is unknown.* write "auth-root-password-file"/],
     [{ file: 'encryption_key_file: k' }, 'write "encryption-key-file"'],
+    [{ file: 'data-encryption-key-file: k' }, 'write "encryption-key-file"'],
+    [{ env: { ETCD_DATA_ENCRYPTION_KEY_FILE: 'k' } }, 'write ETCD_ENCRYPTION_KEY_FILE'],
+    [{ file: 'client-crl: c' }, 'write "client-crl-file"'],
+    [{ file: 'peer-transport-security: {crl: c}' }, 'write "peer-crl-file"'],
     [{ file: 'dataDir: d' }, 'write "data-dir"'],
     [{ file: 'data-dri: d' }, 'write "data-dir"'],
     [{ file: '--wal-dir: d' }, 'write "wal-dir"'],

@@ -8,6 +8,7 @@ import { invisibleEndOf } from '../../../src/terminal-text.js';
 import { envName, type Flag, flagByName } from '../flags.js';
 import { expandPath, isPathFlag } from '../home-paths.js';
 import { type Mention, normalized, noWarnings, type Settings, type Warn } from '../settings.js';
+import { LostProtectionError } from './lost-protection-error.js';
 import { nearMissOf } from './near-miss.js';
 import { isEmpty, isOn } from './needs.js';
 import { belongsToOtherProgram } from './other-programs.js';
@@ -132,7 +133,7 @@ export function checkProtections(start: Start, warn: Warn): void {
   checkPaths(start.settings, warn);
   for (const mention of start.mentions) {
     const problem = problemOfSwallowing(mention) ?? problemOf(mention, start);
-    if (problem !== undefined) throw new ConfigError(problem);
+    if (problem !== undefined) throw new LostProtectionError(problem);
   }
   checkEffects(start.settings);
 }

@@ -66,7 +66,7 @@ const TABLE: Readonly<Record<string, Rows>> = {
       synonyms: ['ca-file', 'trusted-ca', 'client-ca-file', 'client-trusted-ca-file'],
     },
     'client-cert-auth': { needs: CLIENT_CHECK },
-    'client-crl-file': { needs: CLIENT_CHECK, refusesEmpty: 'as a flag', synonyms: ['crl-file'] },
+    'client-crl-file': { needs: CLIENT_CHECK, refusesEmpty: 'as a flag', synonyms: ['crl-file', 'client-crl'] },
     'client-cert-allowed-cn': { needs: CLIENT_CHECK, refusesEmpty: 'as a flag', synonyms: ['allowed-cn'] },
     'client-cert-allowed-hostname': { needs: CLIENT_CHECK, refusesEmpty: 'as a flag', synonyms: ['allowed-hostname'] },
   },
@@ -84,7 +84,7 @@ const TABLE: Readonly<Record<string, Rows>> = {
     },
     // Many published configuration files have this name inside peer-transport-security, where etcd ignores it too.
     'peer-client-cert-auth': { needs: PEER_CHECK, synonyms: ['peer-cert-auth'], impliedBy: 'peer-trusted-ca-file' },
-    'peer-crl-file': { needs: PEER_CHECK, refusesEmpty: 'as a flag' },
+    'peer-crl-file': { needs: PEER_CHECK, refusesEmpty: 'as a flag', synonyms: ['peer-crl'] },
     'peer-cert-allowed-cn': { needs: PEER_CHECK, refusesEmpty: 'as a flag', synonyms: ['peer-allowed-cn'] },
     'peer-cert-allowed-hostname': { needs: PEER_CHECK, refusesEmpty: 'as a flag', synonyms: ['peer-allowed-hostname'] },
     'peer-skip-client-san-verification': { relaxes: true },
@@ -101,7 +101,8 @@ const TABLE: Readonly<Record<string, Rows>> = {
   encryption: {
     'encryption-key-file': {
       refusesEmpty: 'everywhere',
-      synonyms: ['encryption-key', 'encryption-key-path'],
+      // kvctl calls a member's key --data-encryption-key-file.
+      synonyms: ['encryption-key', 'encryption-key-path', 'data-encryption-key', 'data-encryption-key-file'],
       alternative: 'encryption-key-command',
     },
     'encryption-key-command': {

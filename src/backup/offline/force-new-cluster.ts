@@ -101,7 +101,7 @@ class Forcing {
     await this.#record({ forcing: 'done', forcingBump: undefined, forcingFloor: undefined, continuedAt });
     this.#runtime.logger.warn(
       {},
-      'forced a new cluster with this member alone; add the others with "kvctl member add"',
+      'forced a new cluster with this member alone; start the others with empty directories, after "kvctl member add" unless they have --join',
     );
     return this.#identity;
   }
