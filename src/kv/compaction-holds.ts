@@ -177,9 +177,10 @@ export class CompactionHolds implements Holds {
       this.#positions.delete(holder);
       this.#isSaved = false;
       if (position.revision >= this.#overdueRevision) continue;
+      // A position is reported only every few seconds, so a healthy consumer may be well past it.
       this.#services.runtime.logger.warn(
         { holder, copiedRevision: position.revision },
-        'auto-compaction: has stopped waiting for a backup or a standby, which will need a new full copy',
+        'auto-compaction: has stopped waiting for a backup or a standby, which needs a new full copy unless it has caught up since its last report',
       );
     }
   }
