@@ -39,6 +39,10 @@ function fromVariable(name: string, flag: Flag, value: string): string {
   return text;
 }
 
+/** Whether an environment variable sets the global flag with this title. */
+export const hasVariable = (env: NodeJS.ProcessEnv, title: string): boolean =>
+  VARIABLE_PREFIXES.some((prefix) => (env[variableOf(prefix, title)] ?? '') !== '');
+
 /**
  * Adds the global flags, and `endpoint --cluster`, that environment variables set. As in etcdctl, setting both a flag
  * and its variable throws EnvironmentConflict, and unknown variables cause a warning.

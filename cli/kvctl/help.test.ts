@@ -110,3 +110,7 @@ test('every example uses its command, and only flags that exist', () => {
     }
   }
 });
+
+test('no description has a placeholder that was not filled in', () => {
+  expect(COMMANDS.filter(({ description = '' }) => /^\$[A-Z{]/m.test(description)).map(({ path }) => path)).toEqual([]);
+});

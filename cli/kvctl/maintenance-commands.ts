@@ -70,8 +70,10 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     usage: 'defrag [flags]',
     args: usingOnly(0),
     summary: 'Erases compacted history and frees its disk space, one endpoint after another',
-    description: 'Members keep serving. If a member cannot erase everything, the command fails and names the cause.',
-    examples: ['kvctl defrag --cluster --command-timeout=5m'],
+    description:
+      'Members keep serving. If a member cannot erase everything, the command fails and names the cause.\n' +
+      'It waits up to 30 minutes for each member, unless --command-timeout is given.',
+    examples: ['kvctl defrag --cluster'],
     flags: [
       CLUSTER,
       new Flag('data-dir', 'string', '', 'not supported: only a running member can be defragmented'),

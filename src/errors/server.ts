@@ -244,10 +244,10 @@ export const errors = {
     Code.alreadyExists,
     'hexkeep: the write with this idempotency key has taken effect, but its response was too large to store for a retry',
   ),
-  notErased: (cause: string): RpcError =>
+  notErased: (reason: string): RpcError =>
     new RpcError(
       Code.failedPrecondition,
-      `hexkeep: the member is defragmented, but its files may still hold compacted data, because ${cause}: defragment it again when that has ended`,
+      `hexkeep: the member is defragmented, but its files may still hold compacted data, because ${reason}: defragment it again when that has ended`,
     ),
   responseIncomplete: (reason: string): RpcError =>
     new RpcError(

@@ -138,7 +138,7 @@ export class Site extends Procedure<StockWorkload> {
 
   async freeSpace(): Promise<void> {
     await this.kvctl(`compaction --physical ${await this.revision()}`);
-    await this.kvctl('defrag --cluster --command-timeout=1m');
+    await this.kvctl('defrag --cluster');
   }
 
   /** Stops a member with SIGTERM, and starts it with further flags, which it keeps. */
