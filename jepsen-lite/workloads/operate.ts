@@ -5,11 +5,10 @@ import { Code, RpcError } from '../../src/errors.js';
 import type { Json } from '../history/types.js';
 import type { Worker, Workload, WorkloadRun, World } from './types.js';
 
-/** Status codes that guarantee that the request had no effect. */
+/** Status codes that guarantee that the request had no effect. ALREADY_EXISTS says that a write has taken effect. */
 const REFUSALS: ReadonlySet<Code> = new Set<Code>([
   Code.invalidArgument,
   Code.notFound,
-  Code.alreadyExists,
   Code.permissionDenied,
   Code.resourceExhausted,
   Code.failedPrecondition,
