@@ -98,8 +98,10 @@ export function createServices(options: ServicesOptions): {
   const historyBound = isTimed || isBySize ? new HistoryBound({ ...forCompaction, holds }, isBySize) : undefined;
   host.historyBound = historyBound;
   const { stores, removeDamagedState } = data;
+  const { disks } = host;
+  const hasGroup = (partition: number): boolean => placement.existing.has(partition);
   const { defragment } = register(
-    new Defragmenter({ router, revisions, runtime, disks: host.disks, system, groups, stores, removeDamagedState }),
+    new Defragmenter({ router, revisions, runtime, disks, hasGroup, system, groups, stores, removeDamagedState }),
   );
   let crossPartitionWrites = 0;
   const services: NodeServices = {
@@ -133,13 +135,13 @@ export function createServices(options: ServicesOptions): {
     membership,
     placement: placement.operations,
     recovery,
-    hasGroup: (partition) => placement.existing.has(partition),
+    hasGroup,
     failuresTolerated: () => failuresTolerated(router, isSound),
     runsSinceMs: host.transport.runsSinceMs,
     peer,
     diskBytes: () => data.usedBytes(),
     defragment,
-    disks: host.disks,
+    disks,
     links: host.links,
     pauses: host.pauses,
   };

@@ -15,7 +15,8 @@ import type { NodeServices } from '../node-services.js';
 import { Obstacles } from './obstacles.js';
 import { recordsToErase, replaceRecords } from './stored-responses.js';
 
-export interface DefragmenterParts extends Pick<NodeServices, 'router' | 'revisions' | 'runtime' | 'disks'> {
+export interface DefragmenterParts
+  extends Pick<NodeServices, 'router' | 'revisions' | 'runtime' | 'disks' | 'hasGroup'> {
   readonly system: Group;
   /** The groups of all partitions. */
   readonly groups: readonly Group[];
@@ -140,13 +141,15 @@ export class Defragmenter {
   /** Resolves to the generation of the state that has caught up. */
   async #catchUpWith(group: Group, compacted: number, obstacles: Obstacles): Promise<number> {
     const { id, store } = group;
+    const { router, system, hasGroup } = this.#parts;
+    // Releases before 0.1.0 kept a replica of each unused partition. It has no keys, and never catches up. [compat:data]
+    if (group !== system && !hasGroup(id)) return group.stateGeneration;
     await obstacles.waitOut(
       `its replica of group ${id} is being added or removed`,
       () => (group.isHere || !hasState(group)) && !group.isStagingSnapshot,
     );
     if (!hasState(group)) return group.stateGeneration;
     await obstacles.ask(id, () => group.readIndex(obstacles.waitMs));
-    const { router, system } = this.#parts;
     // A standby does not compact a partition again once its history is gone.
     const isExempt = group !== system && system.store.standby.isReadOnly && !router.inUse.includes(group);
     await obstacles.waitOut(

@@ -64,13 +64,13 @@ export class ErasureScene {
     return Buffer.from(Array.from({ length: 12 }, () => this.random.below(256))).toString('base64url');
   }
 
-  /** Stores a key in each partition, deletes them and compacts. Resolves to their names and values. */
+  /** Stores a key in each partition that owns some, deletes them and compacts. Resolves to their names and values. */
   async erase(): Promise<string[]> {
     const { router } = this.services(this.cluster.leader as string);
     const secrets: string[] = [];
-    for (const group of router.inUse) {
+    for (const partition of router.routes.view.owners) {
       let key = this.secret();
-      while (router.forKey(Buffer.from(key)) !== group) key = this.secret();
+      while (router.forKey(Buffer.from(key)).id !== partition) key = this.secret();
       const value = this.secret();
       await this.wait(this.client.kv.put(key, value));
       await this.wait(this.client.kv.delete(key));

@@ -1,8 +1,10 @@
 // What a defragmentation waits for, and what it refuses to call erased.
 
 import { expect, it, vi } from 'vitest';
-import { CompactionRequest } from '../../../proto/gen/rpc.js';
+import { PartitionsService } from '../../../proto/gen/hexkeep.js';
+import { AlarmAction, AlarmType, CompactionRequest, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { errors } from '../../../src/errors.js';
+import type { Group } from '../../../src/multiraft/replica/group.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
 import { ENCRYPTED, ErasureScene, WAIT_MS } from './erasure-scene.js';
 
@@ -123,4 +125,72 @@ it('removes the old state that a repair has set aside, but only after a compacti
   expect(await disk.hasStore(folder)).toBe(true);
   await scene.expectErased('n1', await scene.erase());
   expect(await disk.hasStore(folder)).toBe(false);
+});
+
+it('succeeds after a split or a merge that follows the compaction, and with a partition that is out of use', async () => {
+  const scene = await ErasureScene.start(1, 4, { partitions: 0, grows: true, replicationFactor: 3 });
+  const { client, cluster } = scene;
+  const expectAllErased = async (secrets: readonly string[]): Promise<void> => {
+    for (const name of cluster.names) {
+      // A member keeps a replica that has moved away for a few seconds.
+      await scene.wait(scene.defragment(name, 60_000));
+      expect(scene.found(name, secrets)).toEqual([]);
+    }
+  };
+  const beforeSplit = await scene.erase();
+  await scene.wait(client.call(PartitionsService.split, { from: 1, to: 2 }, 'once', { timeoutMs: WAIT_MS }));
+  await expectAllErased(beforeSplit);
+  const beforeMerge = await scene.erase();
+  await scene.wait(client.call(PartitionsService.merge, { from: 2, into: 1 }, 'once', { timeoutMs: WAIT_MS }));
+  await expectAllErased(beforeMerge);
+  await expectAllErased(await scene.erase());
+});
+
+it('succeeds on a learner, and while the NOSPACE alarm refuses writes', async () => {
+  const scene = await ErasureScene.start(1, 7, { partitions: 2, replicationFactor: 3 });
+  const { client, cluster, world } = scene;
+  await world.until('the replicas are in place', WAIT_MS, () => cluster.isPlaced);
+  const value = scene.secret();
+  await scene.wait(client.kv.put('a', value));
+  await scene.wait(client.kv.put('a', '', { prevKv: true, idempotencyKey: 'a' }));
+  await scene.wait(scene.compact());
+  const { router, memberId } = scene.services('n1');
+  expect(router.system.store.confState.learners).not.toEqual([]);
+  const alarm = { action: AlarmAction.ACTIVATE, memberID: memberId, alarm: AlarmType.NOSPACE };
+  await scene.wait(client.call(MaintenanceService.alarm, alarm, 'once'));
+  for (const name of cluster.names.toReversed()) await scene.expectErased(name, [value]);
+});
+
+it('keeps every key if all members lose power right after it', async () => {
+  const scene = await ErasureScene.start(1, 3, { partitions: 2 });
+  const { client, cluster } = scene;
+  const keys = Array.from({ length: 10 }, () => `kept/${scene.secret()}`).sort();
+  for (const key of keys) await scene.wait(client.kv.put(key, ''));
+  const secrets = await scene.erase();
+  await scene.wait(Promise.all(cluster.names.map((name) => scene.defragment(name))));
+  for (const name of cluster.names) cluster.crash(name, true);
+  await cluster.startAll();
+  expect((await scene.wait(client.kv.prefix('kept/'))).kvs.map(({ key }) => String(key))).toEqual(keys);
+  expect(cluster.names.flatMap((name) => scene.found(name, secrets))).toEqual([]);
+});
+
+it('erases the data from before a forced new cluster', async () => {
+  const scene = await ErasureScene.start(1, 3, { partitions: 3 });
+  const { client, cluster } = scene;
+  const value = scene.secret();
+  await scene.wait(client.kv.put('a', value));
+  await scene.wait(client.kv.delete('a'));
+  await scene.world.advance(1_000);
+  for (const name of cluster.names) cluster.crash(name);
+  cluster.reconfigure({ forceNewCluster: true });
+  await scene.wait(cluster.start('n1'));
+  await scene.wait(scene.compact());
+  await scene.expectErased('n1', [value]);
+});
+
+it('does not wait for the replica that a pre-release has kept of an unused partition', async () => {
+  const scene = await ErasureScene.start(1, 1, { partitions: 0, grows: true });
+  const { router, memberId } = scene.services('n1');
+  await scene.wait((router.groups[1] as Group).found(1, [memberId], undefined));
+  await scene.expectErased('n1', await scene.erase());
 });
