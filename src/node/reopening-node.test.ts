@@ -10,7 +10,8 @@ import type { ListenerDeps } from '../server/server.js';
 import { ReopenError } from '../storage/disk-monitor.js';
 import { type Node, type ReopeningDeps, startReopening } from './reopening-node.js';
 
-const config = { dataDir: '/data', listenClientUrls: [], listenMetricsUrls: [] } as unknown as NodeConfig;
+const urls = { listenClientUrls: [], advertiseClientUrls: [], listenMetricsUrls: [] };
+const config = { dataDir: '/data', ...urls } as unknown as NodeConfig;
 const runtime = {
   timers: { ...realTimers, after: (_: number, run: () => void) => realTimers.after(0, run) },
   logger: { error() {} },
