@@ -37,12 +37,16 @@ it('waits for a compaction that has not reached the partitions', async () => {
   await scene.expectErased('n2', [value]);
 });
 
-it('fails on a member without a quorum, which may have missed a compaction', async () => {
+it.each([0, 30_000])('fails %i ms after the loss of the quorum, and rewrites the data only once', async (ms) => {
   const scene = await ErasureScene.start(1, 3);
   for (const name of ['n2', 'n3']) scene.cluster.crash(name);
+  await scene.world.advance(ms);
   const defragmented = vi.spyOn(scene.services('n1').router.system.store, 'defragment');
-  await expect(scene.wait(scene.defragment('n1'))).rejects.toThrow('cannot catch up with the leader of group 1');
-  expect(defragmented).toHaveBeenCalled();
+  // The member may have missed a compaction.
+  await expect(scene.wait(scene.defragment('n1', 60_000))).rejects.toThrow(
+    'cannot catch up with the leader of group 1',
+  );
+  expect(defragmented).toHaveBeenCalledOnce();
 });
 
 it('fails while a reader keeps the old files, and logs that although the caller has given up', async () => {
