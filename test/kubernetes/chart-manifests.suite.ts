@@ -237,6 +237,19 @@ describe('the chart', () => {
     expect((await helm.template(values)).includes('ETCD_COMPACT_BEFORE_QUOTA')).toBe(isBounded);
   });
 
+  const CLIENT_TLS = { enabled: true, existingSecret: 'client', requireCertificates: true };
+  const OWN_CERTIFICATES = { tls: { client: CLIENT_TLS, peer: { enabled: true, existingSecret: 'peer' } } };
+
+  it.each([
+    [OWN_CERTIFICATES, ['hostname=hexkeep-members.default.svc.cluster.local']],
+    [{ ...OWN_CERTIFICATES, extraArgs: ['--peer-cert-allowed-cn=own'] }, ['cn=own']],
+    [{ ...OWN_CERTIFICATES, extraArgs: ['--peer-cert-allowed-hostname=own'] }, ['hostname=own']],
+    [{ ...OWN_CERTIFICATES, extraEnv: [{ name: 'ETCD_PEER_CERT_ALLOWED_CN', value: 'own' }] }, []],
+    [{ tls: { client: CLIENT_TLS, peer: { enabled: true } } }, []],
+  ])('with %j, tells members from clients by the names %j', async (values, names) => {
+    expect((await helm.template(values)).match(/(?<=--peer-cert-allowed-)[\w=.-]+/g) ?? []).toEqual(names);
+  });
+
   it('runs the recipe exporter as a client with its own credentials, under a job that is not a cluster', async () => {
     const manifests = await helm.template({
       tls: { client: { enabled: true, existingSecret: 'client', requireCertificates: true } },

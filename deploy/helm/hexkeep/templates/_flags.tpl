@@ -38,6 +38,9 @@
 - --peer-client-cert-auth
 {{- /* A pod's address changes with every restart, so no certificate can list it. */}}
 - --peer-skip-client-san-verification
+{{- if include "hexkeep.needsPeerName" . }}
+- --peer-cert-allowed-hostname={{ include "hexkeep.membersDomain" . }}
+{{- end }}
 {{- end }}
 {{- if .Values.auth.enabled }}
 - --auth-root-password-file=/etc/hexkeep/root/password
@@ -61,6 +64,21 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- end -}}
+
+{{/*
+Not empty if the operator's peer certificate may have the clients' CA, and the operator has allowed no peer names. Only a
+name then tells a member from a client. The certificate has that of the members' service, because pods join through it.
+*/}}
+{{- define "hexkeep.needsPeerName" -}}
+{{- $isNeeded := and .Values.tls.peer.existingSecret .Values.tls.client.requireCertificates -}}
+{{- range .Values.extraEnv -}}
+{{- if hasPrefix "ETCD_PEER_CERT_ALLOWED_" (toString .name) }}{{ $isNeeded = false }}{{ end -}}
+{{- end -}}
+{{- range .Values.extraArgs -}}
+{{- if hasPrefix "--peer-cert-allowed-" . }}{{ $isNeeded = false }}{{ end -}}
+{{- end -}}
+{{- if $isNeeded }}true{{ end -}}
 {{- end -}}
 
 {{/*
