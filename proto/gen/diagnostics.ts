@@ -1604,6 +1604,9 @@ export interface BackupReport {
   failures: number;
   fullIntervalMs: number;
   lastDivergenceMs: number;
+  lastGapMs: number;
+  lastGapAfter: number;
+  interruptedAfter: number;
   key: string;
   neededKeys: string[];
   lackedKeys: string[];
@@ -1617,6 +1620,9 @@ export interface BackupReportInit {
   failures?: number | undefined;
   fullIntervalMs?: number | undefined;
   lastDivergenceMs?: number | undefined;
+  lastGapMs?: number | undefined;
+  lastGapAfter?: number | undefined;
+  interruptedAfter?: number | undefined;
   key?: string | undefined;
   neededKeys?: readonly string[] | undefined;
   lackedKeys?: readonly string[] | undefined;
@@ -1624,9 +1630,9 @@ export interface BackupReportInit {
 
 export const BackupReport: Codec<BackupReport, BackupReportInit> = {
   name: 'hexkeep.diagnostics.v1.BackupReport',
-  fields: { isActive: 'bool', lagMs: 'number', lastFullMs: 'number', failures: 'number', fullIntervalMs: 'number', lastDivergenceMs: 'number', key: 'string', neededKeys: ['string'], lackedKeys: ['string'] },
+  fields: { isActive: 'bool', lagMs: 'number', lastFullMs: 'number', failures: 'number', fullIntervalMs: 'number', lastDivergenceMs: 'number', lastGapMs: 'number', lastGapAfter: 'number', interruptedAfter: 'number', key: 'string', neededKeys: ['string'], lackedKeys: ['string'] },
   empty(): BackupReport {
-    return { isActive: false, lagMs: 0, lastFullMs: 0, failures: 0, fullIntervalMs: 0, lastDivergenceMs: 0, key: '', neededKeys: [], lackedKeys: [] };
+    return { isActive: false, lagMs: 0, lastFullMs: 0, failures: 0, fullIntervalMs: 0, lastDivergenceMs: 0, lastGapMs: 0, lastGapAfter: 0, interruptedAfter: 0, key: '', neededKeys: [], lackedKeys: [] };
   },
   encodeTo(m: BackupReportInit, w: Writer): Writer {
     if (m.isActive === true) w.uint32(8).bool(m.isActive);
@@ -1635,6 +1641,9 @@ export const BackupReport: Codec<BackupReport, BackupReportInit> = {
     if (m.failures !== undefined && m.failures !== 0) writeNumber(w.uint32(32), m.failures);
     if (m.fullIntervalMs !== undefined && m.fullIntervalMs !== 0) writeNumber(w.uint32(40), m.fullIntervalMs);
     if (m.lastDivergenceMs !== undefined && m.lastDivergenceMs !== 0) writeNumber(w.uint32(48), m.lastDivergenceMs);
+    if (m.lastGapMs !== undefined && m.lastGapMs !== 0) writeNumber(w.uint32(56), m.lastGapMs);
+    if (m.lastGapAfter !== undefined && m.lastGapAfter !== 0) writeNumber(w.uint32(64), m.lastGapAfter);
+    if (m.interruptedAfter !== undefined && m.interruptedAfter !== 0) writeNumber(w.uint32(72), m.interruptedAfter);
     if (m.key !== undefined && m.key.length > 0) w.uint32(162).string(m.key);
     if (m.neededKeys !== undefined) for (const v of m.neededKeys) w.uint32(170).string(v);
     if (m.lackedKeys !== undefined) for (const v of m.lackedKeys) w.uint32(178).string(v);
@@ -1670,6 +1679,15 @@ export const BackupReport: Codec<BackupReport, BackupReportInit> = {
         case 48:
           m.lastDivergenceMs = readUint64(r);
           break;
+        case 56:
+          m.lastGapMs = readUint64(r);
+          break;
+        case 64:
+          m.lastGapAfter = readUint64(r);
+          break;
+        case 72:
+          m.interruptedAfter = readUint64(r);
+          break;
         case 162:
           m.key = r.string();
           break;
@@ -1680,7 +1698,7 @@ export const BackupReport: Codec<BackupReport, BackupReportInit> = {
           m.lackedKeys.push(r.string());
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,20,21,22]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,20,21,22]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.BackupReport');

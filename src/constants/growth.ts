@@ -34,6 +34,8 @@ export const growthLimits = {
   historyPollMs: fixed(5, NO_BRANCH),
   /** How often a backup or a standby reports its position, and for how long after that timed compactions wait for it. */
   holdReportMs: fixed(10_000, NO_BRANCH),
+  /** A healthy backup or standby reports within this time, also while the cluster is idle. */
+  holdSilentMs: fixed(30_000, NO_BRANCH),
   holdMsMax: fixed(7 * 24 * 3_600_000, POLICY),
   holdExchangeTimeoutMs: fixed(2_000, TIMEOUT),
   /** A member keeps the positions of this many backups and standbys, under names of at most this length. */

@@ -26,6 +26,8 @@ export class CompactionHolds implements Holds {
   readonly #incarnation: bigint;
   /** By holder. */
   readonly #positions = new Map<string, CopyPosition>();
+  /** The positions that were already behind a timed compaction when they arrived. */
+  readonly #arrivedBehind = new WeakSet<CopyPosition>();
   #overdueRevision = 0;
   #isSaved = true;
   readonly #loaded: Promise<void>;
@@ -72,6 +74,13 @@ export class CompactionHolds implements Holds {
     return this.all.filter(({ revision }) => revision < this.#overdueRevision);
   }
 
+  get lagging(): Hold[] {
+    return this.waitedFor.filter(({ holder }) => {
+      const position = this.#positions.get(holder) as CopyPosition;
+      return this.#arrivedBehind.has(position) || this.#isSilent(position);
+    });
+  }
+
   note({ name, isStandby, revision: copied }: Pick<CopyPosition, 'name' | 'isStandby' | 'revision'>): void {
     const revision = Math.max(copied, this.#services.router.system.store.compactRevision);
     const position = { ...CopyPosition.empty(), name: name.slice(0, limits.holderNameLengthMax), isStandby, revision };
@@ -110,12 +119,19 @@ export class CompactionHolds implements Holds {
     return canResume && Math.abs(checkedClock.wallMs() - timeMs) < limits.holdMsMax;
   }
 
+  #isSilent({ timeMs }: CopyPosition): boolean {
+    return Math.abs(this.#services.checkedClock.wallMs() - timeMs) > limits.holdSilentMs;
+  }
+
   #merge({ overdueRevision, positions }: HoldTable): void {
     const isNewer = (one: CopyPosition): boolean => one.timeMs > (this.#positions.get(holderOf(one))?.timeMs ?? 0);
     const newer = positions.filter((one) => this.#isOfUse(one) && isNewer(one));
     if (newer.length === 0 && overdueRevision <= this.#overdueRevision) return;
     this.#overdueRevision = Math.max(this.#overdueRevision, overdueRevision);
-    for (const one of newer) this.#positions.set(holderOf(one), one);
+    for (const one of newer) {
+      this.#positions.set(holderOf(one), one);
+      if (one.revision < this.#overdueRevision) this.#arrivedBehind.add(one);
+    }
     const newestFirst = [...this.#positions.values()].sort((a, b) => b.timeMs - a.timeMs);
     for (const one of newestFirst.slice(limits.holdersMax)) this.#positions.delete(holderOf(one));
     this.#isSaved = false;
@@ -173,11 +189,11 @@ export class CompactionHolds implements Holds {
 
   #forgetUseless(): void {
     for (const [holder, position] of this.#positions) {
-      if (this.#isOfUse(position)) continue;
+      // A healthy consumer may be well past its last report, and replaces it soon.
+      if (this.#isOfUse(position) || !this.#isSilent(position)) continue;
       this.#positions.delete(holder);
       this.#isSaved = false;
       if (position.revision >= this.#overdueRevision) continue;
-      // A position is reported only every few seconds, so a healthy consumer may be well past it.
       this.#services.runtime.logger.warn(
         { holder, copiedRevision: position.revision },
         'auto-compaction: has stopped waiting for a backup or a standby, which needs a new full copy unless it has caught up since its last report',

@@ -56,6 +56,8 @@ export interface Holds {
   readonly all: readonly Hold[];
   /** Those that are behind `overdueRevision`. */
   readonly waitedFor: readonly Hold[];
+  /** `waitedFor` without those that may only seem to be behind, because their next report is not due yet. */
+  readonly lagging: readonly Hold[];
   /** A revision that is compacted already stands for the oldest one that is not. */
   note(position: { readonly name: string; readonly isStandby: boolean; readonly revision: number }): void;
   /** How far a timed compaction that is due up to this revision may go. */

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
+import { limits } from '../../src/limits.js';
 import { issue } from '../../src/net/tls/issue.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
@@ -153,7 +154,10 @@ it('a timed compaction waits for a stopped backup, and verify reports the gap th
   await backUp(1, 1);
   await write();
   const held = 'hexkeep_compaction_held_seconds{kind="backup"}';
-  await until('the compaction to wait', async () => (await metricAt(endpoint, held)) > 2);
+  await until(
+    'the compaction to wait',
+    async () => (await metricAt(endpoint, held)) * 1_000 > limits.holdSilentMs + 1_000,
+  );
   expect((await startKvctl(['doctor', at]).ended).stdout).toContain('Automatic compaction waits for the backup');
   await backUp(4, 1);
   expect(await kvctl(['backup', 'verify', target])).toContain('intact');

@@ -71,6 +71,7 @@ export class BackupWriter {
     // Without a run, the target has not been checked to belong to this cluster and this key.
     if (log === undefined) return;
     if (this.#isSuperseded(catalog, log.run)) return this.#end('superseded');
+    this.#options.stats.noteGaps(catalog);
     this.#snapshots.startIfDue(catalog, fullsWritten, log);
     if (isCurrent) this.#retention.start(catalog, log.timeMs);
     await this.#keys.checkAll(catalog, signal);

@@ -46,11 +46,13 @@ export class LogCopier {
       const { lastWriteMs } = stats;
       await scoped(signal, (scope) => this.#continueHistory(scope)).finally(() => {
         if (stats.lastWriteMs !== lastWriteMs) pause.ms = BACKOFF.pauseMs;
+        stats.isInterrupted = this.#writer !== undefined && !signal.aborted;
         this.#positions.flush(source, signal);
       });
       return AGAIN;
     };
     await retry(runtime, { ...BACKOFF, onRetry: (error) => onFailure('log', error) }, attempt, { signal });
+    stats.isInterrupted = false;
   }
 
   /** Writes one run, or ends the history if the source has left its timeline. */
@@ -60,6 +62,7 @@ export class LogCopier {
     const fullsWritten = this.#snapshots.written;
     const catalog = await repository.catalog(history, signal);
     if (catalog.hasDiverged) return this.#timeline.leave();
+    stats.noteGaps(catalog);
     if (this.#divergence === undefined) {
       return this.#writeRun(catalog, fullsWritten, scope).catch((error: unknown) => {
         if (!(error instanceof DivergenceError)) throw error;
@@ -123,6 +126,7 @@ export class LogCopier {
         await log.add(batch);
         timeline.trail.add(batch);
         revision = batch.revision;
+        stats.isInterrupted = false;
         // Snapshots that failed for lack of a partition are no reason to delay the next one.
         if (hasReturned) snapshots.resetBackoff();
         if (hasReturned && !isFirst) void snapshots.startAfterReturn(log, signal);
@@ -139,6 +143,7 @@ export class LogCopier {
       await timeline.checkNotReloaded(revision, signal);
       this.#compactedAfter = revision;
       stats.gaps++;
+      stats.lastGap = { after: revision, timeMs: runtime.clock.wallMs() };
       runtime.logger.error(
         { revision },
         'backup: gap in the change log: the changes after this revision were compacted before they were copied; taking a new full snapshot',

@@ -2,6 +2,7 @@
 
 import { CONTRACT, fixed, NO_BRANCH, POLICY, SAFETY, SETTING, valuesOf } from '../../constants/declare.js';
 import type { Clock, Runtime } from '../../runtime/ports.js';
+import type { Catalog } from '../repository/catalog.js';
 
 const MiB = 1024 * 1024;
 const HOUR_MS = 3_600_000;
@@ -58,6 +59,10 @@ export class BackupStats {
   /** The objects that the last pass of retention had no time to merge or remove. */
   backlogObjects = 0;
   gaps = 0;
+  /** The last revision before the newest gap that this writer has met or listed, and the time at which the gap ends. */
+  lastGap: { readonly after: number; readonly timeMs: number } | undefined;
+  /** Whether the log has failed after `revision`, and has not been continued yet. */
+  isInterrupted = false;
   /** How often the cluster was found to have gone back, which starts a new history. */
   divergences = 0;
   /** On the wall clock; 0 means never. */
@@ -65,6 +70,16 @@ export class BackupStats {
   /** The names of the keys that restores need, oldest first. The empty name stands for plaintext. */
   neededKeys: readonly string[] = [];
   readonly failures: Record<BackupTask, number> = { log: 0, full: 0, maintenance: 0 };
+
+  /** Takes the newest gap of a listing, which may be another writer's, and forgets one that retention has removed. */
+  noteGaps({ gaps, ranges }: Catalog): void {
+    const listed = gaps.findLast(({ cause }) => cause !== 'behind');
+    const known = this.lastGap?.after ?? Number.NEGATIVE_INFINITY;
+    if (listed !== undefined && listed.from.revision >= known)
+      this.lastGap = { after: listed.from.revision, timeMs: listed.to.timeMs };
+    // A gap that was just met is not listed until the snapshot after it is stored.
+    else if (known < (ranges[0]?.full.revision ?? 0)) this.lastGap = undefined;
+  }
 
   /** 0 while another writer does the work. It includes the lag of a partition that is left out. */
   lagMs(clock: Clock): number {

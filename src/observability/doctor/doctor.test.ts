@@ -402,6 +402,18 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     '30 minutes ago',
   ],
   [
+    'a gap that a former backup writer met',
+    { report: { 1: { backup: { lastGapMs: NOW_MS - HOUR_MS / 2, lastGapAfter: 7 } }, 2: { backup } } },
+    ['warning backup-gap n1'],
+    'after revision 7, and ended 30 minutes ago',
+  ],
+  [
+    'an old gap that the target still has',
+    { report: { 2: { backup: { ...backup, lastGapMs: NOW_MS - DAY_MS } } } },
+    ['note backup-gap n2'],
+  ],
+  ['an old gap of a former writer', { report: { 1: { backup: { lastGapMs: NOW_MS - DAY_MS } }, 2: { backup } } }, []],
+  [
     'a backup that has become encrypted',
     { report: { 2: { backup: { ...backup, key: 'a1', neededKeys: ['', 'a1'] } } } },
     ['note backup-key'],

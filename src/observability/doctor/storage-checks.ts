@@ -33,6 +33,8 @@ const BACKUP_LAG_MS_WARNING = 60_000;
 const BACKUP_LAG_MS_CRITICAL = HOUR_MS;
 /** As long as the alert HexkeepBackupDiverged fires. */
 const DIVERGENCE_REPORTED_MS = HOUR_MS;
+/** As long as the alert HexkeepBackupGap fires. */
+const GAP_WARNING_MS = HOUR_MS;
 /** As long as the alert HexkeepStateRepaired fires. */
 const REPAIR_WARNING_MS = HOUR_MS;
 const REPAIR_REPORTED_MS = 7 * DAY_MS;
@@ -275,6 +277,38 @@ export const backup: Check = ({ reports, absent }) => {
     problems.push({ severity: Severity.WARNING, summary, cause, action, members: [writer] });
   }
   return problems;
+};
+
+/** Whether the writer's copying has failed, and a compaction has removed the changes with which it must continue. */
+const cannotResume = ({ backup, store }: MemberReport): boolean =>
+  backup !== undefined && backup.interruptedAfter > 0 && backup.interruptedAfter + 1 < (store?.compactRevision ?? 0);
+
+export const backupGap: Check = ({ reports }) => {
+  const summary = 'The backup has a gap, whose revisions cannot be restored.';
+  const writers = reports.filter(({ backup }) => backup?.isActive);
+  const [writer] = writers;
+  if (writer !== undefined && writers.every(cannotResume)) {
+    const cause = `${writer.name} could not copy the changes after revision ${writer.backup?.interruptedAfter}, and they have been compacted.`;
+    const action = `The log of ${writer.name} has the errors. Once it can write to the target, it continues from a new full snapshot.`;
+    return [{ severity: Severity.WARNING, summary, cause, action, members: [writer] }];
+  }
+  const ageOf = ({ timeMs, backup }: MemberReport): number => Math.max(0, timeMs - (backup?.lastGapMs ?? 0));
+  // Only a writer learns that retention has removed a gap.
+  const knowing = reports.filter(
+    (one) => one.backup?.lastGapMs && (one.backup.isActive || ageOf(one) <= GAP_WARNING_MS),
+  );
+  const newest = highest(knowing, (report) => -ageOf(report));
+  if (newest === undefined) return [];
+  return [
+    {
+      severity: ageOf(newest) > GAP_WARNING_MS ? Severity.NOTE : Severity.WARNING,
+      summary,
+      cause: `It begins after revision ${newest.backup?.lastGapAfter}, and ended ${durationText(ageOf(newest))} ago. Usually a compaction has passed the backup during an outage.`,
+      action:
+        'Check with "kvctl backup list" that the backup continues from a new full snapshot. Retention removes the gap.',
+      members: [newest],
+    },
+  ];
 };
 
 /** The member that found it may no longer be the writer. */

@@ -90,6 +90,11 @@ class Site {
     await this.cluster.world.until('the backup is current', WAIT_MS, () => this.store.objects.keys().some(hasAll));
   }
 
+  async findings(check: string): Promise<string[]> {
+    const { findings } = await this.wait(this.client.call(DiagnosticsService.doctor, {}, 'read'));
+    return findings.filter((one) => one.check === check).map(({ summary, cause }) => `${summary} ${cause}`);
+  }
+
   untilCompacted(): Promise<void> {
     return this.cluster.world.until('all is compacted', WAIT_MS, () => this.compactRevision >= this.revision);
   }
@@ -244,6 +249,62 @@ it('does not wait for a backup that has never stored anything', async () => {
   kill();
   await site.write(2);
   await site.untilCompacted();
+});
+
+it('neither the doctor nor the log blames a healthy backup whose report is not due yet', async () => {
+  const site = await Site.started(1);
+  const messages: string[] = [];
+  site.cluster.onLog = (message) => void messages.push(message);
+  const warnings = (): string[] => messages.filter((message) => message.includes('has stopped waiting'));
+  const kill = site.runBackup();
+  for (let i = 0; i < 4; i++) {
+    await site.write(7);
+    expect(await site.findings('compaction')).toEqual([]);
+  }
+  await site.cluster.world.until('a compaction waits', WAIT_MS, () => site.members[0]?.holds?.waitedFor.length === 1);
+  await site.wait(site.client.kv.compact(site.revision));
+  await site.cluster.world.advance(60_000);
+  expect(warnings()).toEqual([]);
+  kill();
+  await site.write(7);
+  await site.wait(site.client.kv.compact(site.revision));
+  await site.cluster.world.until('the warning', WAIT_MS, () => warnings().length === 1);
+});
+
+it('the doctor names a backup that keeps reporting an old position', async () => {
+  const site = await Site.started(1);
+  const revision = await site.hold();
+  await site.write(7);
+  await site.wait(site.client.call(ChangesService.status, { copied: { name: '/b', revision } }, 'read'));
+  expect(await site.findings('compaction')).toEqual([expect.stringContaining('waits for the backup /b')]);
+});
+
+it('the doctor reports a gap from the compaction that cuts it, also after a restart, until retention removes it', async () => {
+  const site = new Site(new SimCluster(1, 1, {}));
+  const { cluster, repository } = site;
+  const { startNode } = cluster;
+  const backup = { repository, fullIntervalMs: 120_000, retentionMs: 300_000 };
+  cluster.startNode = (config, runtime, deps) => startNode(config, runtime, { ...deps, backup });
+  await cluster.startAll();
+  await site.write(2);
+  await site.untilBackedUp();
+  const copied = site.revision;
+  site.isTargetDown = true;
+  await site.write(3);
+  expect(await site.findings('backup-gap')).toEqual([]);
+  await site.wait(site.client.kv.compact(site.revision));
+  const gap = [expect.stringContaining(`after revision ${copied},`)];
+  expect(await site.findings('backup-gap')).toEqual(gap);
+  site.isTargetDown = false;
+  await site.write(1);
+  await site.untilBackedUp();
+  expect(await site.findings('backup-gap')).toEqual(gap);
+  cluster.crash('n1');
+  await cluster.startAll();
+  await site.write(3);
+  expect(await site.findings('backup-gap')).toEqual(gap);
+  await site.write(10, { pauseMs: 60_000 });
+  expect(await site.findings('backup-gap')).toEqual([]);
 });
 
 describe('a backup that never returns', () => {
