@@ -3,6 +3,7 @@ import { isCommon } from './kvctl/common-commands.js';
 import { Exit } from './kvctl/exit.js';
 import { ignoreHangupUnderNohup } from './kvctl/hangup.js';
 import { main } from './kvctl/main.js';
+import { printWarningsPlainly } from './kvctl/process-warnings.js';
 import { flushOutput } from './kvctl/text.js';
 
 /** The path is computed, so that the bundle of the common commands loads these modules and does not contain them. */
@@ -19,6 +20,7 @@ async function start(args: readonly string[]): Promise<void> {
 // SIGUSR1 would open Node's debugger to every local user. etcdctl ignores both signals.
 for (const signal of ['SIGUSR1', 'SIGUSR2']) process.on(signal, () => {});
 ignoreHangupUnderNohup();
+printWarningsPlainly();
 // If the event loop runs out of work before the command has finished, the command has failed.
 process.exitCode = Exit.error;
 void start(process.argv.slice(2));

@@ -31,7 +31,7 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
     usage: 'backup list <target> [flags]',
     args: exactly(1, 'backup list expects one argument: a directory or s3://BUCKET/FOLDER'),
     summary: 'Shows the times and revisions that a backup can restore, its gaps and its full snapshots',
-    description: `It needs no encryption key, and names the keys that restores need.\n${TARGET}`,
+    description: `It needs no encryption key, and names the keys that restores need. Of several histories, it shows the latest last.\n${TARGET}`,
     examples: ['kvctl backup list /mnt/backup', 'kvctl backup list s3://backups/prod -w json'],
     flags: BACKUP_SOURCE_FLAGS,
     load: async () => (await import('./commands/backup-inspect.js')).list,

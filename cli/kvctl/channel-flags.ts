@@ -15,6 +15,10 @@ function sizeError(action: string, message: Uint8Array, bytesMax: number): RpcEr
 /** Called with an error that reopening a stream would only repeat. The client library reopens watches after any error. */
 type OnFatal = (error: RpcError) => void;
 
+/** A token from a login can be renewed. One from --auth-jwt-token cannot, and neither can a certificate. */
+const isLastingRefusal = ({ code, message }: RpcError, { authJwtToken }: ChannelFlags): boolean =>
+  code === Code.unauthenticated && (authJwtToken !== '' || /\bcertificate\b/.test(message));
+
 function wrapChannel(
   channel: Channel,
   flags: ChannelFlags,
@@ -50,8 +54,7 @@ function wrapChannel(
       const onEnd = (error: RpcError | undefined): void => {
         if (hasEnded) return;
         hasEnded = true;
-        // A token from --auth-jwt-token cannot be renewed, unlike one from a login, so its rejection is fatal.
-        if (error?.code === Code.unauthenticated && flags.authJwtToken !== '') onFatal(error);
+        if (error !== undefined && isLastingRefusal(error, flags)) onFatal(error);
         handlers.onEnd(error);
       };
       const abort = (error: RpcError): void => {

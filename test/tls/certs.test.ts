@@ -54,12 +54,14 @@ it('identifies clients by their common names until they are revoked', async () =
   expect(await run('kvctl', [endpoints, 'put', 'k', 'v'], { env: settings('KVCTL') })).toMatchObject({ code: 0 });
   const got = await run('etcdctl', [endpoints, 'get', 'k'], { env: settings('ETCDCTL') });
   expect(got.stdout).toBe('k\nv\n');
+  const watching = run('kvctl', [endpoints, 'watch', 'k'], { env: settings('KVCTL') });
   await certs('revoke', file('client-alice.pem'));
   const refused = await run('kvctl', [endpoints, 'get', 'k'], { env: settings('KVCTL') });
   expect([refused.code, refused.stderr]).toEqual([
     1,
     'Error: rpc error: code = Unauthenticated desc = the certificate "alice" is revoked: get a new one\n',
   ]);
+  expect(await watching).toMatchObject({ code: 1, stderr: refused.stderr });
 });
 
 /** Returns the serial number of the certificate that a member presents. */

@@ -79,8 +79,9 @@ async function keysNeededBy(repository: Repository, catalog: Catalog): Promise<s
 const keysText = (names: readonly string[]): string =>
   names.map((name) => (name === '' ? 'plaintext' : `key ${name}`)).join(', then ');
 
-const catalogJson = (catalog: Catalog, keys: readonly string[]) => ({
+const catalogJson = (catalog: Catalog, keys: readonly string[], isLatest: boolean) => ({
   history: catalog.history,
+  ...(isLatest && { latest: true }),
   ...(keys.some(Boolean) && { encryption_keys: keys.filter(Boolean), has_plaintext: keys.includes('') }),
   ...(catalog.hasDiverged && { diverged: true }),
   restorable: catalog.restorable.map(({ from, to }) => ({ from: pointJson(from), to: pointJson(to) })),
@@ -92,8 +93,8 @@ const catalogJson = (catalog: Catalog, keys: readonly string[]) => ({
   log: { objects: catalog.logObjects.length, bytes: bytesOf(catalog.logObjects) },
 });
 
-const catalogLines = (catalog: Catalog, keys: readonly string[]): string[] => [
-  `History ${catalog.history}`,
+const catalogLines = (catalog: Catalog, keys: readonly string[], isLatest: boolean): string[] => [
+  `History ${catalog.history}${isLatest ? ' (latest)' : ''}`,
   ...(keys.some(Boolean) ? [`  encryption  ${keysText(keys)}`] : []),
   ...(catalog.hasDiverged ? ['  ended       the cluster was rolled back or rejoined, and a new history began'] : []),
   ...(catalog.ranges.length === 0 ? ['  restorable  nothing: no full snapshot has been completed'] : []),
@@ -104,8 +105,16 @@ const catalogLines = (catalog: Catalog, keys: readonly string[]): string[] => [
   `  change log  ${catalog.logObjects.length} objects, ${sizeText(bytesOf(catalog.logObjects))}`,
 ];
 
+const lastWriteMs = ({ log, ranges }: Catalog): number =>
+  Math.max(log.at(-1)?.object.toMs ?? 0, ranges.at(-1)?.full.timeMs ?? 0);
+
+/** Lists the histories in the order in which they end. Of several, it marks the last. */
 export const list = inspecting(async (repository, catalogs, isJson) => {
-  const histories = await Promise.all(catalogs.map(async (one) => [one, await keysNeededBy(repository, one)] as const));
+  const ordered = catalogs.toSorted((a, b) => lastWriteMs(a) - lastWriteMs(b));
+  const isLatest = (one: Catalog): boolean => ordered.length > 1 && one === ordered.at(-1);
+  const histories = await Promise.all(
+    ordered.map(async (one) => [one, await keysNeededBy(repository, one), isLatest(one)] as const),
+  );
   if (isJson) writeLines([JSON.stringify({ histories: histories.map((history) => catalogJson(...history)) })]);
   else writeLines(histories.flatMap((history) => catalogLines(...history)));
 });
