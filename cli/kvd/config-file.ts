@@ -154,7 +154,8 @@ function mentionsIn(where: string, value: unknown, path: readonly string[]): Men
   const flag = flagAt(path);
   const text = scalar(path.join('.'), typeof value === 'symbol' ? value.description : value);
   const unit = flag?.kind === 'duration' && typeof value === 'number' ? 'ns' : '';
-  return [{ source: 'file', where: `${where}: ${path.join('.')}`, value: text + unit, flag, guesses: guessesAt(path) }];
+  const name = path.join('.');
+  return [{ source: 'file', where: `${where}: ${name}`, name, value: text + unit, flag, guesses: guessesAt(path) }];
 }
 
 function mentionsInFile(where: string, { values, dropped, templates }: YamlFile): Mention[] {
@@ -179,7 +180,8 @@ export function readConfigFile(path: string, text: string, warn: Warn): { settin
     yaml = parseYaml(text, (message) => warn(`${where}: ${message}`));
   } catch (error) {
     const [first = ''] = (error as Error).message.split('\n');
-    throw new ConfigError(`${where}: ${first}`);
+    // The parser's colon introduces an excerpt, which is left out because it may have a secret.
+    throw new ConfigError(`${where}: ${first.replace(/:$/, '')}`);
   }
   if (typeof yaml.values !== 'object' || Array.isArray(yaml.values)) {
     throw new ConfigError(`${where}: it must be a mapping of flag names to values`);

@@ -461,7 +461,8 @@ export function securityWarnings(settings: Settings, config: NodeConfig): string
     ...plain,
     ...unchecked,
     ...key,
-    ...(open.length > 0 ? [danger] : []),
+    // With a root password, the peer port demands a proof from the start.
+    ...(open.length > 0 && read.text('auth-root-password-file') === '' ? [danger] : []),
   ];
 }
 

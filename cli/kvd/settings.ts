@@ -36,6 +36,8 @@ export interface Mention {
   readonly value: string;
   /** Undefined if kvd does not know the name. */
   readonly flag: Flag | undefined;
+  /** The path of a key, or the name of a variable without its prefix. */
+  readonly name?: string;
   /** The flag names that an unknown name would stand for, the likeliest first. */
   readonly guesses?: readonly string[];
   /** The flag that has become this flag's value, as in `--name $UNSET --client-cert-auth`. */
@@ -167,7 +169,7 @@ export function mentionsInEnvironment(env: NodeJS.ProcessEnv): Mention[] {
     if (!VARIABLE_PREFIX.test(where) || value === undefined) return [];
     const name = where.replace(VARIABLE_PREFIX, '').toLowerCase().replaceAll('_', '-');
     const flag = where.startsWith('ETCD_') ? findFlag(name) : undefined;
-    return [{ source: 'variable', where, value, flag, guesses: [name] }];
+    return [{ source: 'variable', where, name, value, flag, guesses: [name] }];
   });
 }
 

@@ -105,6 +105,7 @@ describe('the TLS flags', () => {
       'until authentication is enabled, anyone who can reach http://localhost:2380 can read and change everything: give members certificates (--peer-cert-file, --peer-trusted-ca-file), or restrict network access to members',
     ]);
     expect(warnings(PEERS, ...PEER_CERT)).toHaveLength(1);
+    expect(warnings('--auth-root-password-file=p')).toEqual([]);
     const safe = [PEERS, ...PEER_CERT, '--peer-client-cert-auth', '--peer-trusted-ca-file=ca'];
     expect(warnings(...safe)).toEqual([]);
     expect(

@@ -116,6 +116,17 @@ describe('a member does not start with a protection', () => {
   ])('that is nearly spelled right: %j', expectRefusal);
 
   it.each<Refusal>([
+    [{ file: 'encrypt-at-rest: true' }, /encrypt-at-rest is unknown.* such as encryption-key-file/],
+    [{ file: 'admin_password: sesame' }, /^(?!.*sesame).* such as auth-root-password-file/],
+    [{ file: 'enableTLSForPeer: true' }, 'such as peer-cert-file'],
+    [{ file: 'auth: {enabled: true}' }, 'auth.enabled is unknown'],
+    [{ file: 'backup-target: b\nbackup-keep-days: 30' }, 'backup-keep-days is unknown'],
+    [{ env: { ETCD_BACKUP_S3_BUCKET: 'b' } }, 'ETCD_BACKUP_S3_BUCKET is unknown'],
+    [{ ...line(TLS), env: { KVD_REQUIRE_CLIENT_CERTS: '1' } }, 'such as trusted-ca-file'],
+    [{ env: { ETCD_CRL_URL: 'u' } }, 'such as client-crl-file'],
+  ])('whose unknown name speaks of one: %j', expectRefusal);
+
+  it.each<Refusal>([
     [line(CERT), '--cert-file has no effect on http://localhost:2379, which has no TLS: write an https:// URL'],
     [line('--auto-tls'), '--auto-tls has no effect'],
     [line('--client-cert-auth'), '--client-cert-auth has no effect on http://localhost:2379'],
@@ -159,6 +170,9 @@ it("refuses Bitnami's root password outside its scripts without quoting it, unle
   );
   expect((await loadWritten({ env, args: ['--auth-root-password-file=p'] })).get('auth-root-password-file')).toBe('p');
 });
+
+it('names the place of a YAML mistake, without an excerpt or a dangling colon', () =>
+  expectRefusal({ file: 'name: a\ndata-dir=d\nzone: z' }, /at line 2, column 1$/));
 
 it('says where the data is, so that a corrected directory does not start empty', async () => {
   await expect(loadWritten({ file: 'name: a\ndata_dir: d' }, (dataDir) => dataDir === 'a.etcd')).rejects.toThrow(
@@ -212,6 +226,8 @@ describe('a member starts', () => {
       file: 'auth-protect-status: yes\nauth-token-ttl: 1_000',
       env: { ETCD_AUTH_PROTECT_STATUS: '1', ETCD_AUTH_TOKEN_TTL: '1000' },
     },
+    { file: 'author: anna\nuse-tls: false\nadmin-password:\ndiscovery-config: {auth: {password: p}}' },
+    { args: ['--auth-root-password-file=p'], env: { ETCD_PASSWORD: 'for a probe' } },
     { file: 'backup-target: b\nbackup-retention: 0\naudit-log: a\naudit-log: a' },
     { file: 'owner: team\nlog-levle: debug\nclient_cert_file: c\nnotes: &n {self: *n}' },
     {

@@ -14,6 +14,7 @@ import { isEmpty, isOn } from './needs.js';
 import { belongsToOtherProgram } from './other-programs.js';
 import type { Start } from './start.js';
 import { PROTECTIONS, type Protection } from './table.js';
+import { problemOfWords } from './words.js';
 
 const isPath = (name: string): boolean => isPathFlag(name) || name === 'backup-target';
 
@@ -91,6 +92,7 @@ function withAdvice(problem: string | undefined, { name }: Flag, { settings, has
 function problemOf(mention: Mention, start: Start): string | undefined {
   if (belongsToOtherProgram(mention, start)) return undefined;
   const miss = mention.flag === undefined ? nearMissOf(mention.guesses ?? []) : undefined;
+  if (mention.flag === undefined && miss === undefined) return problemOfWords(mention, start.settings);
   const flag = mention.flag ?? flagByName.get(miss?.flag ?? '');
   const protection = PROTECTIONS.get(flag?.name ?? '');
   if (flag === undefined || protection === undefined) return undefined;

@@ -36,7 +36,7 @@ function mistakesIn(written: string, right: string): number {
   return Math.min(editDistance(written, right), 1 + editDistance(swapped, right));
 }
 
-/** Returns the protection that is nearest to one of `names`. Of equally near ones, that of the earlier name wins. */
+/** Returns the flag that is nearest to one of `names`. Of equally near ones, that of the earlier name wins. */
 export function nearMissOf(names: readonly string[]): NearMiss | undefined {
   let best: NearMiss | undefined;
   let fewest = Number.POSITIVE_INFINITY;
@@ -49,5 +49,5 @@ export function nearMissOf(names: readonly string[]): NearMiss | undefined {
       if (mistakes <= allowed && mistakes < fewest) [best, fewest] = [candidate, mistakes];
     }
   }
-  return best !== undefined && PROTECTIONS.has(best.flag) ? best : undefined;
+  return best;
 }
