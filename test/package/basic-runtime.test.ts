@@ -75,14 +75,13 @@ function basicDisk(disk: Disk): BasicDisk {
   };
 }
 
-const warnings: string[] = [];
+const KEEPS_LOG = 'cannot remove log files';
 
 async function start(name: string, options: Partial<NodeOptions> = {}): Promise<Node> {
   const urls = ['http://127.0.0.1:0'];
   const dataDir = join(folder, name);
   const config = createNodeConfig({ dataDir, listenClientUrls: urls, listenPeerUrls: urls, ...options });
   const runtime = await openRuntime(config, { logLevel: 'fatal', logDestination: 'stderr' });
-  runtime.logger.warn = (_, message) => void warnings.push(message);
   return startNode(config, { ...runtime, disk: basicDisk(runtime.disk) }, { createFront, processMetrics: false });
 }
 
@@ -114,7 +113,18 @@ describe('a member on a basic disk', () => {
     });
   });
 
-  it('warns that defragmentation after a key rotation keeps the log files', async () => {
+  it('reports no erasure after a compaction, because it keeps the log files', async () => {
+    await use('compacted', {}, async (client) => {
+      const { revision } = await client.kv.put('a', 'before');
+      await client.maintenance.defragment();
+      await client.kv.compact(revision);
+      await expect(client.maintenance.defragment()).rejects.toThrow(KEEPS_LOG);
+      await client.kv.put('a', 'after');
+    });
+    expect(await use('compacted', {}, read)).toBe('after');
+  });
+
+  it('fails a defragmentation after a key rotation, because it keeps the log files', async () => {
     let rotate = (_: boolean): void => {};
     const onChange = (fn: typeof rotate): void => {
       rotate = fn;
@@ -122,10 +132,9 @@ describe('a member on a basic disk', () => {
     await use('rotated', { encryption: { keys, onChange } }, async (client) => {
       await client.kv.put('a', 'before');
       rotate(true);
-      await until('the warning', async () => {
-        await client.maintenance.defragment();
-        return warnings.some((message) => message.includes('cannot remove log files'));
-      });
+      await until('the failure', async () =>
+        String(await client.maintenance.defragment().catch(String)).includes(KEEPS_LOG),
+      );
     });
     expect(await use('rotated', { encryption: { keys } }, read)).toBe('before');
   });

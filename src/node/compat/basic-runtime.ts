@@ -1,12 +1,11 @@
 // Supports programs that pass their own runtime to `startNode`, with the disk interface of a release before 0.2.0. The
 // operations that `Disk` has gained since then are built from the ones that such a disk has. [compat:program]
 
-import { ConfigError, CorruptionError } from '../../errors.js';
+import { ConfigError, CorruptionError, errors } from '../../errors.js';
 import type {
   Disk,
   DiskLock,
   DiskLog,
-  Logger,
   OrderedStore,
   Runtime,
   StoreOptions,
@@ -52,10 +51,10 @@ const isComplete = (disk: OwnDisk | BasicDisk): disk is OwnDisk =>
 
 /** Throws ConfigError if a basic disk is combined with a WAL directory, whose other files `clear` would have to keep. */
 export function completeRuntime(runtime: OwnRuntime | BasicRuntime, { walDir }: Places): Runtime {
-  const { disk, logger } = runtime;
+  const { disk } = runtime;
   if (!isComplete(disk) && walDir !== undefined)
     throw new ConfigError('walDir requires a disk that implements lock, hasLog and clear');
-  return { ...runtime, disk: withBlockFiles(isComplete(disk) ? disk : completeDisk(disk, logger)) };
+  return { ...runtime, disk: withBlockFiles(isComplete(disk) ? disk : completeDisk(disk)) };
 }
 
 // The wrappers forward each call, because the given objects may be instances of classes with private fields.
@@ -69,13 +68,13 @@ const forwarded = (disk: OwnDisk | BasicDisk) =>
     usedBytes: (path) => disk.usedBytes(path),
   }) satisfies Partial<Disk>;
 
-function completeDisk(disk: BasicDisk, logger: Logger): OwnDisk {
+function completeDisk(disk: BasicDisk): OwnDisk {
   return {
     ...forwarded(disk),
     lock: (path, stores) => lock(disk, path, stores),
     openStore: async (path, options) => completeStore(await disk.openStore(path, options)),
     removeStore: (path) => disk.removeStore(path),
-    openLog: async (path, replay) => completeLog(await disk.openLog(path, replay), logger),
+    openLog: async (path, replay) => completeLog(await disk.openLog(path, replay)),
     hasLog: (path) => hasLog(disk, path),
     clear: (path) => clear(disk, path),
   };
@@ -193,7 +192,7 @@ function completeSnapshot(snapshot: BasicSnapshot): StoreSnapshot {
   };
 }
 
-function completeLog(log: BasicLog, logger: Logger): DiskLog {
+function completeLog(log: BasicLog): DiskLog {
   return {
     path: log.path,
     get next() {
@@ -205,13 +204,7 @@ function completeLog(log: BasicLog, logger: Logger): DiskLog {
     append: (data, sync, done) => log.append(data, sync, done),
     read: (batch) => log.read(batch),
     release: (batch) => log.release(batch),
-    retire(done) {
-      logger.warn(
-        { path: log.path },
-        'this disk cannot remove log files; they may hold compacted data, or data under an earlier key',
-      );
-      done(undefined);
-    },
+    retire: (done) => done(errors.logNotRemovable()),
     close: () => log.close(),
   };
 }

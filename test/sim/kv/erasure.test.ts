@@ -1,6 +1,8 @@
 // What a defragmentation waits for, and what it refuses to call erased.
 
 import { expect, it, vi } from 'vitest';
+import { BY_DEFAULT, restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
+import { saveSnapshot } from '../../../jepsen-lite/sim/saved-data.js';
 import { PartitionsService } from '../../../proto/gen/hexkeep.js';
 import { AlarmAction, AlarmType, CompactionRequest, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { errors } from '../../../src/errors.js';
@@ -190,6 +192,43 @@ it('erases the data from before a forced new cluster', async () => {
   await scene.wait(cluster.start('n1'));
   await scene.wait(scene.compact());
   await scene.expectErased('n1', [value]);
+});
+
+it.each([0, 1, 3])(
+  'erases it with a compaction at the revision of a forced start (%i partitions)',
+  async (partitions) => {
+    const scene = await ErasureScene.start(1, 3, partitions === 0 ? { partitions, grows: true } : { partitions });
+    const { client, cluster } = scene;
+    const [key, value] = [scene.secret(), scene.secret()];
+    await scene.wait(client.kv.put(key, value));
+    await scene.wait(client.kv.delete(key));
+    await scene.world.advance(1_000);
+    for (const name of cluster.names) cluster.crash(name);
+    cluster.reconfigure({ forceNewCluster: true });
+    await scene.wait(cluster.start('n1'));
+    const { revision } = (await scene.wait(client.kv.prefix(''))).header ?? expect.unreachable();
+    await scene.wait(client.kv.compact(revision, { physical: true }));
+    await scene.expectErased('n1', [key, value]);
+  },
+);
+
+it.each([
+  ['by default', BY_DEFAULT],
+  ['into three partitions', { ...BY_DEFAULT, partitions: 3 }],
+  ['with --mark-compacted', { bumpRevision: 1_000, markCompacted: true }],
+])('erases the history of a snapshot that was restored %s, without another write', async (_, how) => {
+  const scene = await ErasureScene.start(1, 1, 'partitions' in how ? { partitions: how.partitions } : {});
+  const { cluster } = scene;
+  const [key, value] = [scene.secret(), scene.secret()];
+  await scene.wait(scene.client.kv.put(key, value));
+  await scene.wait(scene.client.kv.delete(key));
+  await scene.wait(restoreInPlace(cluster, await scene.wait(saveSnapshot(cluster)), how));
+  const { kv } = cluster.client('after');
+  await scene.world.until('n1 serves', 30_000, () => cluster.serves('n1'));
+  const { revision } = (await scene.wait(kv.prefix(''))).header ?? expect.unreachable();
+  // That flag is itself the compaction.
+  if (!('bumpRevision' in how)) await scene.wait(kv.compact(revision, { physical: true }));
+  await scene.expectErased('n1', [key, value]);
 });
 
 it('does not wait for the replica that a pre-release has kept of an unused partition', async () => {
