@@ -105,6 +105,13 @@ export class Stranger {
     await this.#finish(this.#visit(attempt, { query: this.#queryFor(attempt), lineage }));
   }
 
+  /** Tells a member that it belongs to another bootstrap of its cluster, as the peers of an emptied founder would. */
+  async disown(attempt: Attempt): Promise<void> {
+    const { toMemberId, incarnationId = 0n } = this.#lineageFor(attempt);
+    const lineage = { memberId: 1n, toMemberId, incarnationId: incarnationId ^ 2n, published: true };
+    await this.#finish(this.#visit(attempt, { query: { ...this.#queryFor(attempt), memberId: 1n }, lineage }));
+  }
+
   #visit(
     attempt: Attempt,
     first: FrameInit,

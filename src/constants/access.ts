@@ -1,6 +1,6 @@
 // Limits of authentication, quotas, the audit log and metrics. Use them through src/limits.ts.
 
-import { CONTRACT, fixed, local, NO_BRANCH, REAL_IO, REPORTING, SAFETY, TIMEOUT } from './declare.js';
+import { CONTRACT, fixed, local, NO_BRANCH, POLICY, REAL_IO, REPORTING, SAFETY, TIMEOUT } from './declare.js';
 import { KiB, MiB } from './units.js';
 
 export const accessLimits = {
@@ -73,4 +73,6 @@ export const accessLimits = {
 
   /** A call that waits longer than this for its request or for memory shows its token again: it may have expired. */
   identityReusedMsMax: local(100, [0, 1]),
+  /** A cluster that can reach its missing member contacts it well within this time after that member's start. */
+  firstContactMs: fixed(60_000, POLICY),
 } as const;

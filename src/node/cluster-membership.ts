@@ -150,6 +150,7 @@ function replicasOf({ identity, host, system }: ClusterMembershipOptions): Repli
     isBlank: () => isEmpty(system) && [...host.groups].every(isEmpty),
     isCandidate: () => [...host.groups].some((group) => group.status().role === 'candidate'),
     isAlone: () => system.store.memberTable.members.size <= 1,
+    hasProtectedData: () => system.store.users.enabled && [...host.groups].some(({ store }) => store.revision > 1),
     hasPublished: (id) => (system.store.memberTable.members.get(id)?.name ?? '') !== '',
   };
 }

@@ -24,6 +24,7 @@ it('a peer that is admitted while data directory IDs are being saved waits for a
       isBlank: () => true,
       isCandidate: () => false,
       isAlone: () => false,
+      hasProtectedData: () => false,
       hasPublished: () => false,
     },
     runtime: new Scheduler().host().runtime,

@@ -60,6 +60,7 @@ class TestMember {
         isBlank: () => data.blank === true,
         isCandidate: () => false,
         isAlone: () => false,
+        hasProtectedData: () => false,
         hasPublished: () => data.knowsPeerName === true,
       },
       runtime: { ...runtime, logger: { ...runtime.logger, error: this.logError } },

@@ -4,6 +4,7 @@
 
 import type { MemberAnswer, PeerLineage, PeerLineageInit } from '../../../proto/gen/peer.js';
 import { ConfigError, invariant, RemovedError } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import {
@@ -28,6 +29,8 @@ export interface Replicas {
   /** Whether this is the only member in the member table. */
   isAlone(): boolean;
   hasPublished(member: NodeId): boolean;
+  /** Whether authentication is enabled, and clients have written. */
+  hasProtectedData(): boolean;
 }
 
 export interface AdmissionOptions {
@@ -104,12 +107,14 @@ export class Admission {
   #saving: Promise<boolean> | undefined;
   #saveError: unknown;
   readonly #listeners: (() => void)[] = [];
+  readonly #startedMs: number;
   #isStopping = false;
   #loggedMs = Number.NEGATIVE_INFINITY;
   #closed = false;
 
   constructor(options: AdmissionOptions) {
     this.#options = options;
+    this.#startedMs = options.runtime.clock.monotonicMs();
     this.#saved = options.recorded;
     this.#lineage = options.recorded ?? this.#firstLineage();
   }
@@ -201,10 +206,18 @@ export class Admission {
 
   /**
    * Like `examine`, for a sender without a proof. Only a sole founder that has lost its data heeds it: it has neither a
-   * key nor an address of its former cluster, and must not go on serving an empty store in that cluster's name.
+   * key nor an address of its former cluster, and must not go on serving an empty store in that cluster's name. Such a
+   * founder may get a login and writes at once, so those protect a member only after its first minute. The sender may be
+   * anyone, so the data directory is not marked.
    */
   examineUnproven(peer: PeerLineage): void {
-    if (!this.#options.replicas.isBlank() && !this.fits(peer) && this.#mustStop(peer)) this.#stop(peer);
+    const { self, replicas, runtime, fail } = this.#options;
+    if (replicas.isBlank() || this.fits(peer) || !this.#mustStop(peer)) return;
+    const mismatch = incarnationMismatch(self, this.#lineage, peer.memberId, lineageOf(peer));
+    const reason = `${mismatch}. The sender has not proven that it is a member. If this member has always been alone, give it --join-token-file, with which it ignores such reports`;
+    const isEstablished = runtime.clock.monotonicMs() - this.#startedMs > limits.firstContactMs;
+    if (isEstablished && replicas.hasProtectedData()) this.#logConflict(reason);
+    else fail(new ConfigError(reason));
   }
 
   /** Merges an admitted peer's lineage into this member's. The peer's messages must wait for `saving`. */

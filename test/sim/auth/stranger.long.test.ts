@@ -158,6 +158,19 @@ describe.each([
 });
 
 describe('a stranger is kept out', () => {
+  it('of a member that has always been alone, which it can stop only just after a start, and not for good', async () => {
+    const scene = await Scene.of(true, undefined, 1);
+    const stranger = await scene.stranger();
+    const disown = () => scene.wait(stranger.disown({ at: 'n1', as: 'n2', tactic: 'ignores' }));
+    await disown();
+    expect(scene.runs('n1')).toBe(false);
+    scene.failures.length = 0;
+    await scene.wait(scene.start('n1'));
+    await scene.world.advance(61_000);
+    await disown();
+    await scene.expectServing('n1');
+  });
+
   it('from the moment when enabling the login returns, although it was connected', async () => {
     const scene = await Scene.of(false);
     const stranger = await scene.stranger();
