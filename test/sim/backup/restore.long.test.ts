@@ -214,7 +214,7 @@ describe('a cluster restored from a snapshot', () => {
     const revision = revisionIn(await blocksOf(file));
     const scene = new Scene(12, 3, 3);
     const [restored] = await scene.restore(file, { bumpRevision: 1_000_000, markCompacted: true });
-    expect(restored?.revision).toBe(revision + 1_000_000);
+    expect(restored).toMatchObject({ revision, continuesAt: revision + 1_000_000 });
     await scene.start();
     const { kv } = scene.client;
     expect((await scene.wait(kv.prefix(''))).kvs).toEqual(await old.at(revision));
