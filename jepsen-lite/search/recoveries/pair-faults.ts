@@ -49,7 +49,7 @@ export function recoveryOfActive(pair: Pair, archive: Archive): Way {
 export function recoveryOfOther(pair: Pair, archive: Archive): Way {
   const { active, other } = pair;
   const standbyOf = pair.operator.chance(0.5) ? active : undefined;
-  const { name, epoch, run, restores } = archive.drawWayBack(other, false, 0, standbyOf);
+  const { name, epoch, run, restores, loses } = archive.drawWayBack(other, false, 0, standbyOf);
   const isCopy = restores?.primary === active;
   const way = elsewhere(name, async () => {
     pair.disturb();
@@ -59,7 +59,8 @@ export function recoveryOfOther(pair: Pair, archive: Archive): Way {
     if (other.isDetached) pair.otherIs = 'independent';
     await exposeRival(pair);
   });
-  return { ...way, mayMislead: restores === undefined || (standbyOf === undefined && !isCopy) };
+  const mayMislead = restores === undefined || (standbyOf === undefined && !isCopy);
+  return { ...way, mayMislead, hidesLoss: loses === 'tokens' };
 }
 
 /** Without `--standby-of`, the members found a new cluster at the addresses that the clients know. */

@@ -186,6 +186,8 @@ class Run {
     const { name, loses } = way;
     apps.rides.failures.length = 0;
     await (loses === 'writes' || loses === 'tokens' ? this.#goLosing(way) : this.#goKeeping(way));
+    // A rollback of volumes is no recovery, so nothing can tell the watchers of these rides.
+    if (way.hidesLoss) apps.rides.revisions.clear();
     const isAnomaly = (failure: string): boolean => loses === 'nothing, unnoticed' || /space exceeded/.test(failure);
     scene.expect(!apps.rides.failures.some(isAnomaly), `rides failed during ${name}: ${apps.rides.failures}`);
     await this.#step(`the checks after ${name}`, async () => {

@@ -12,6 +12,8 @@ export interface Way {
   readonly isElsewhere?: boolean;
   /** The cluster that is not in charge may then serve, and seem to be the primary to a client that reaches only it. */
   readonly mayMislead?: boolean;
+  /** The cluster that is not in charge goes back in time without a trace, and the other may later copy from it. */
+  readonly hidesLoss?: boolean;
   run(): Promise<void>;
 }
 

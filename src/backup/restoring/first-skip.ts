@@ -48,9 +48,11 @@ export async function skipAtFirstStart(
     const { number, bound } = store.standby.role;
     if (number !== DECIDED) return undefined;
     // I11: a sequencer that takes over from now on begins above the bound.
-    if (revisions === undefined || store.routing.table.numbering !== Numbering.settled)
+    if (revisions === undefined || store.routing.table.numbering !== Numbering.settled) {
       await proposeRole(router.groups[0] as GroupHandle, FOLLOWED, { revision: bound });
-    else if ((await revisions.current()) < bound) return AGAIN;
+      // The demotion of a restored standby takes the number after the system group's, which must be new to the partition.
+      await proposeRole(system, FOLLOWED, { bound });
+    } else if ((await revisions.current()) < bound) return AGAIN;
     runtime.logger.info({ revision: bound }, 'the restored cluster continues above the revisions of the lost one');
     return undefined;
   };

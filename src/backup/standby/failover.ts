@@ -148,12 +148,18 @@ export class Failover {
       // A restored standby has refused clients only because its data was old.
       const hasServed = promoted.hasServed && !isRestoredStandby(this.state);
       const failover = detached ? { ...promoted, ...DETACHED, hasServed } : promoted;
-      const { revision: own, state } = this.role;
-      // The clients of the other cluster have seen other changes at the revisions after the fork.
-      const after = state.superseded && state.forkRevision > 0 ? Math.min(own, state.forkRevision) : own;
-      const abandoned = revision > own ? { after, until: revision } : undefined;
+      const abandoned = revision > this.role.revision ? { after: this.#sharedRevision, until: revision } : undefined;
       await this.#copier.roles.promote({ revision, compactRevision, abandoned, failover });
     });
+  }
+
+  /** After this revision, the clients of the other cluster may have seen changes that this one lacks. */
+  get #sharedRevision(): number {
+    const { revision, state } = this.role;
+    if (!state.superseded || isRestoredStandby(state)) return revision;
+    if (state.forkRevision > 0) return Math.min(revision, state.forkRevision);
+    // The fork is unknown, as after a drill. A range from 0 would stand for a reload.
+    return Math.max(1, this.#copier.system.store.abandoned.reloadedRevision);
   }
 
   /** X8: gives a restored cluster that already serves the next epoch. Its data and its clients are not affected. */

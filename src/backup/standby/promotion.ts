@@ -65,8 +65,9 @@ function possibleLoss({ copier, sourceRevision, lag }: Follower): string {
   const { revision, standby } = copier.partition.store;
   if (isRestoredStandby(standby.failover)) return 'loses all changes at the source after the restored snapshot.';
   // The lag counts only from when this cluster learned of the promotion, and its own last revisions were not copied.
-  if (standby.failover.superseded)
-    return `loses all changes at the source since the clusters diverged after revision ${standby.failover.forkRevision}.`;
+  const { superseded, forkRevision } = standby.failover;
+  const fork = forkRevision > 0 ? ` after revision ${forkRevision}` : '';
+  if (superseded) return `loses all changes at the source since the clusters diverged${fork}.`;
   const known = sourceRevision > revision ? ` The source had reached revision ${sourceRevision}.` : '';
   return `loses any changes at the source after revision ${revision}, from up to ${Math.ceil(lag.ms / 1_000)} s ago.${known}`;
 }

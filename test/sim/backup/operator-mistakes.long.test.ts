@@ -2,6 +2,7 @@
 
 import { expect, it, vi } from 'vitest';
 import { type Rejoined, type RejoinOptions, rejoin } from '../../../cli/changes/rejoin.js';
+import { isToldOfCompaction } from '../../../jepsen-lite/search/recoveries/plain-watchers.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
 import { saveSnapshot } from '../../../jepsen-lite/sim/saved-data.js';
@@ -150,6 +151,20 @@ it('follows a detached cluster with --force, and then refuses its former clients
     await rejoinAt(first, second, { force: true });
     expect(await keysOf(first)).toEqual(['eu/drill']);
     await expect(operatorOf(first).kv.get('eu/drill')).rejects.toSatisfy(errors.switchedOver.is);
+  }));
+
+it("cancels the source's watches at a drill's copy that is promoted during its rejoin", () =>
+  withStandby(async (scene, first, second) => {
+    await promote(second, { force: true, detach: true });
+    const { revision: lost } = await operatorOf(first).kv.put('eu/ride', '');
+    for (let i = 0; i < 5; i++) await put(second, 'eu/drill');
+    const saveSnapshot = (): Promise<void> => Promise.reject(new Error('the disk is full'));
+    await expect(rejoinAt(second, first, { saveSnapshot })).rejects.toThrow('the disk is full');
+    scene.powerOff(first);
+    const { warning } = await promote(second, { force: true, bumpByClock: true });
+    expect(warning).toContain('since the clusters diverged.');
+    await put(second, 'eu/next');
+    expect(await isToldOfCompaction(operatorOf(second), 'eu/', lost + 1)).toBe(true);
   }));
 
 it('refuses a superseded cluster as the source of a standby', () =>
