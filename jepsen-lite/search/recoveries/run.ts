@@ -45,6 +45,7 @@ class Run {
   readonly #probes: Probes;
   readonly #trace: Trace;
   #pair: Pair | undefined;
+  #isOtherRolledBack = false;
   /** What the large shape stores, in key order. */
   #data: { key: Buffer; value: Buffer }[] = [];
 
@@ -186,8 +187,10 @@ class Run {
     const { name, loses } = way;
     apps.rides.failures.length = 0;
     await (loses === 'writes' || loses === 'tokens' ? this.#goLosing(way) : this.#goKeeping(way));
-    // A rollback of volumes is no recovery, so nothing can tell the watchers of these rides.
-    if (way.hidesLoss) apps.rides.revisions.clear();
+    // A rollback of volumes is no recovery, so a cluster that copies from such a source cannot tell the watchers.
+    this.#isOtherRolledBack ||= way.hidesLoss === true;
+    if (this.#isOtherRolledBack) apps.rides.revisions.clear();
+    if (this.#pair?.otherIs === 'following') this.#isOtherRolledBack = false;
     const isAnomaly = (failure: string): boolean => loses === 'nothing, unnoticed' || /space exceeded/.test(failure);
     scene.expect(!apps.rides.failures.some(isAnomaly), `rides failed during ${name}: ${apps.rides.failures}`);
     await this.#step(`the checks after ${name}`, async () => {

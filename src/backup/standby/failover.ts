@@ -141,22 +141,26 @@ export class Failover {
     });
   }
 
-  /** Promotes a standby that may lack writes. Its next write gets a revision above `revision`, and skipped ones count as compacted. */
-  force(revision: number, compactRevision: number, detached: boolean): Promise<void> {
+  /**
+   * Promotes a standby that may lack writes. Its next write gets a revision above `revision`, and skipped ones count as compacted.
+   * `source` is the state of the source, if that has responded.
+   */
+  force(revision: number, compactRevision: number, detached: boolean, source?: FailoverState): Promise<void> {
     return this.exclusively(async () => {
       const promoted = promotedState(this.role, true, this.#copier.hasDiverged);
       // A restored standby has refused clients only because its data was old.
       const hasServed = promoted.hasServed && !isRestoredStandby(this.state);
       const failover = detached ? { ...promoted, ...DETACHED, hasServed } : promoted;
-      const abandoned = revision > this.role.revision ? { after: this.#sharedRevision, until: revision } : undefined;
+      const after = Math.min(this.#sharedRevision(this.state), this.#sharedRevision(source));
+      const abandoned = revision > this.role.revision ? { after, until: revision } : undefined;
       await this.#copier.roles.promote({ revision, compactRevision, abandoned, failover });
     });
   }
 
-  /** After this revision, the clients of the other cluster may have seen changes that this one lacks. */
-  get #sharedRevision(): number {
-    const { revision, state } = this.role;
-    if (!state.superseded || isRestoredStandby(state)) return revision;
+  /** After this revision, clients may have seen changes that this cluster lacks. A superseded one shares none after its fork. */
+  #sharedRevision(state: FailoverState | undefined): number {
+    const { revision } = this.role;
+    if (!state?.superseded || isRestoredStandby(state)) return revision;
     if (state.forkRevision > 0) return Math.min(revision, state.forkRevision);
     // The fork is unknown, as after a drill. A range from 0 would stand for a reload.
     return Math.max(1, this.#copier.system.store.abandoned.reloadedRevision);

@@ -88,6 +88,7 @@ export async function promoteByForce(
   { follower, failover }: Promoting,
   { bumpRevision, bumpByClock, markCompacted, detach }: StandbyPromoteRequest,
   wallMs = 0,
+  source?: FailoverState,
 ): Promise<StandbyPromoteResponseInit> {
   const { copier } = follower;
   await copier.idle();
@@ -95,7 +96,7 @@ export async function promoteByForce(
   const { revision, warning }: AutomaticContinuation = bumpByClock
     ? continuationOf(follower, wallMs)
     : { revision: copier.partition.store.revision + bumpRevision };
-  await failover.force(revision, markCompacted ? revision : 0, detach);
+  await failover.force(revision, markCompacted ? revision : 0, detach, source);
   if (detach) return { revision, warning: IS_DETACHED };
   const advice =
     bumpRevision === 0 && !bumpByClock

@@ -236,7 +236,7 @@ export class StandbyLeader {
     follower.sourceRevision = Math.max(follower.sourceRevision, met?.role?.revision ?? 0);
     const { hasDiverged } = follower.copier;
     const done = await (request.force
-      ? promoteByForce(this, request, checkedClock.wallMs())
+      ? promoteByForce(this, request, checkedClock.wallMs(), met?.role?.state)
       : request.switchover
         ? new Switchover(this, request, runtime).run()
         : promoteWhenCaughtUp(this, request, runtime));

@@ -167,6 +167,25 @@ it("cancels the source's watches at a drill's copy that is promoted during its r
     expect(await isToldOfCompaction(operatorOf(second), 'eu/', lost + 1)).toBe(true);
   }));
 
+it("cancels the successor's watches at a second standby that has gone on copying a superseded source", () =>
+  withStandby(
+    async (scene, first, second) => {
+      const third = thirdCluster(scene);
+      await scene.startStandby(third, first);
+      await put(first, 'eu/shared');
+      await promote(second, { quietMs: 100 });
+      await scene.becomes(first, 'superseded');
+      const { revision: lost } = await operatorOf(second).kv.put('eu/ride', '');
+      // The source has stopped above all revisions that it may have assigned.
+      await scene.until(async () => (await statusOf(third)).revision > lost);
+      scene.powerOff(second);
+      await promote(third, { force: true, bumpByClock: true });
+      await put(third, 'eu/next');
+      expect(await isToldOfCompaction(operatorOf(third), 'eu/', lost + 1)).toBe(true);
+    },
+    { partitions: 3 },
+  ));
+
 it('refuses a superseded cluster as the source of a standby', () =>
   withStandby(async (scene, first, second) => {
     const third = thirdCluster(scene);
