@@ -1,9 +1,9 @@
 // The messages in these tests do not contain the delay, so it can only have arrived as data.
 
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { IDLE_NODE } from '../../jepsen-lite/sim/idle-parts.js';
 import { Frame } from '../../proto/gen/peer.js';
-import { serve, unary } from '../../test/support/listener.js';
+import { closeServed, serve, unary } from '../../test/support/listener.js';
 import type { Channel } from '../client/base/environment.js';
 import { grpcEnvironment } from '../client/connection/grpc-environment.js';
 import { Pipeline } from '../client/connection/pipeline.js';
@@ -16,6 +16,8 @@ import type { Link, Runtime } from '../runtime/ports.js';
 import { refusal } from '../server/gateway/over-http.js';
 import { createPipelineMethod } from '../server/pipeline.js';
 import { withRetryDelay } from './rpc-error.js';
+
+afterEach(closeServed);
 
 const PATH = '/t.S/Busy';
 const busy = (message = 'busy'): RpcError => withRetryDelay(new RpcError(Code.resourceExhausted, message, true), 1_250);

@@ -2,7 +2,6 @@
 
 import { text } from 'node:stream/consumers';
 import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
-import { afterEach } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { createFront } from '../../src/net/listener/listener.js';
 import type { CallContext, HttpRequest, RpcListener, RpcMethod } from '../../src/rpc/handlers.js';
@@ -91,8 +90,9 @@ export const failure = (promise: Promise<unknown>): Promise<ServiceError> =>
     (error) => error as ServiceError,
   );
 
-afterEach(async () => {
+/** Each test file passes it to `afterEach`. Files share this module, so a hook of its own would run only for the first. */
+export async function closeServed(): Promise<void> {
   for (const created of clients.splice(0)) created.close();
   await listener?.close(100);
   listener = undefined;
-});
+}

@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:tls';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Client, type TlsOptions } from '../../src/client/index.js';
 import type { TlsConfig } from '../../src/config.js';
 import type { Logger } from '../../src/runtime/ports.js';
@@ -13,7 +13,9 @@ import { rejection } from '../client/locks.js';
 import { run } from '../kvctl/run.js';
 import { type CertificateFiles, day, TestAuthority } from '../support/fakes/certificates.js';
 import { until } from '../support/harness/wait.js';
-import { serve } from '../support/listener.js';
+import { closeServed, serve } from '../support/listener.js';
+
+afterEach(closeServed);
 
 const logger: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger };
 let authority: TestAuthority;

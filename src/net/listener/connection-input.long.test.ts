@@ -9,7 +9,7 @@ import { connect as connectTls, createSecureContext } from 'node:tls';
 import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TestAuthority } from '../../../test/support/fakes/certificates.js';
 import { ManualLoop } from '../../../test/support/fakes/manual-loop.js';
-import { serve, served, unary } from '../../../test/support/listener.js';
+import { closeServed, serve, served, unary } from '../../../test/support/listener.js';
 import { limits } from '../../limits.js';
 import type { Logger } from '../../runtime/ports.js';
 import { realTimers } from '../../runtime/real.js';
@@ -20,6 +20,8 @@ import { TlsIdentity } from '../tls/credentials.js';
 import { OpenHandshakes } from '../tls/open-handshakes.js';
 import { createTlsAcceptor } from '../tls/tls-acceptor.js';
 import { readRequests } from './connection-input.js';
+
+afterEach(closeServed);
 
 /** Node.js accepts a pair of its own streams, but its types admit only web streams. */
 const duplexOf = (readable: Duplex, writable: Duplex): Duplex => Duplex.from({ readable, writable } as never);

@@ -2,9 +2,11 @@ import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { connectivityState } from '@grpc/grpc-js';
-import { describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
-import { call, client, key, serve, served, unary } from '../../../test/support/listener.js';
+import { call, client, closeServed, key, serve, served, unary } from '../../../test/support/listener.js';
+
+afterEach(closeServed);
 
 async function startingListener(): Promise<{ address: string; handled: string[]; join: () => void }> {
   let join = (): void => {};

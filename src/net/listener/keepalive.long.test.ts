@@ -1,9 +1,11 @@
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
-import { expect, it } from 'vitest';
-import { serve } from '../../../test/support/listener.js';
+import { afterEach, expect, it } from 'vitest';
+import { closeServed, serve } from '../../../test/support/listener.js';
 import { PREFACE } from '../http2/frames.js';
+
+afterEach(closeServed);
 
 it('a listener keeps pinging a client that responds, and closes one that does not', async () => {
   const address = await serve([], { keepalive: { intervalMs: 1_000, timeoutMs: 1_000 } });

@@ -1,6 +1,8 @@
 import { status } from '@grpc/grpc-js';
-import { expect, it } from 'vitest';
-import { call, client, failure, serve, served, unary } from '../../../test/support/listener.js';
+import { afterEach, expect, it } from 'vitest';
+import { call, client, closeServed, failure, serve, served, unary } from '../../../test/support/listener.js';
+
+afterEach(closeServed);
 
 it('a listener lets calls in flight finish on close, then aborts the rest', async () => {
   let finish = (): void => {};

@@ -2,15 +2,17 @@ import { connect, type Http2Session, constants as http2 } from 'node:http2';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { status } from '@grpc/grpc-js';
-import { describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { LONG_WAIT } from '../../../test/support/harness/wait.js';
-import { call, client, failure, serve, served, unary } from '../../../test/support/listener.js';
+import { call, client, closeServed, failure, serve, served, unary } from '../../../test/support/listener.js';
 import { MemoryBudget } from '../../rpc/memory-budget.js';
 import { realTimers } from '../../runtime/real.js';
 import { splitAddress } from '../tcp-listen.js';
 import { createHttpAcceptor } from './http1.js';
 import { createFront } from './listener.js';
+
+afterEach(closeServed);
 
 describe('one port, two protocols', () => {
   it('serves clients with any HPACK table size, even when the size changes', async () => {

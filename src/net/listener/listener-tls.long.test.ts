@@ -5,14 +5,16 @@ import { copyFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:tls';
 import { promisify } from 'node:util';
 import { type Client, credentials, Metadata } from '@grpc/grpc-js';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type CertificateFiles, day, TestAuthority } from '../../../test/support/fakes/certificates.js';
 import { LONG_WAIT } from '../../../test/support/harness/wait.js';
-import { call, client, failure, raw, serve, served, unary } from '../../../test/support/listener.js';
+import { call, client, closeServed, failure, raw, serve, served, unary } from '../../../test/support/listener.js';
 import type { TlsConfig } from '../../config.js';
 import type { CallContext, ClientStream, RpcMethod, ServerStream } from '../../rpc/handlers.js';
 import type { Logger } from '../../runtime/ports.js';
 import { splitAddress } from '../tcp-listen.js';
+
+afterEach(closeServed);
 
 let authority: TestAuthority;
 /** A CA that neither side trusts. */

@@ -1,10 +1,23 @@
 import { Metadata, status } from '@grpc/grpc-js';
-import { describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { LONG_WAIT } from '../../../test/support/harness/wait.js';
-import { call, client, failure, key, parse, RECEIVE_MAX, raw, serve, unary } from '../../../test/support/listener.js';
+import {
+  call,
+  client,
+  closeServed,
+  failure,
+  key,
+  parse,
+  RECEIVE_MAX,
+  raw,
+  serve,
+  unary,
+} from '../../../test/support/listener.js';
 import { Code, RpcError } from '../../errors.js';
 import type { CallContext, ServerStream } from '../../rpc/handlers.js';
+
+afterEach(closeServed);
 
 describe('concurrent calls on one connection', () => {
   it('are limited to the configured number, and further calls wait', async () => {
