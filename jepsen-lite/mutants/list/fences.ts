@@ -30,8 +30,8 @@ export const fencesMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/backup/standby/failover.ts',
-        find: 'const abandoned = revision > own ?',
-        replace: 'const abandoned = revision < own ?',
+        find: 'const abandoned = revision > this.role.revision ?',
+        replace: 'const abandoned = revision < this.role.revision ?',
       },
     ],
     hint,
