@@ -1,9 +1,9 @@
 #!/usr/bin/env node
 import { isCommon } from './kvctl/common-commands.js';
 import { Exit } from './kvctl/exit.js';
-import { ignoreHangupUnderNohup } from './kvctl/hangup.js';
 import { main } from './kvctl/main.js';
-import { printWarningsPlainly } from './kvctl/process-warnings.js';
+import { printWarningsPlainly } from './kvctl/output/process-warnings.js';
+import { ignoreHangupUnderNohup } from './kvctl/process/hangup.js';
 import { flushOutput } from './kvctl/text.js';
 
 /** The path is computed, so that the bundle of the common commands loads these modules and does not contain them. */

@@ -24,8 +24,7 @@ const onlyCommon = {
     // kvctl passes an environment to every connection, so the default, which loads grpc-js, is never used.
     if (['connection', 'test-environment'].includes(from) && to === 'grpc-environment') return NO_DEFAULT_ENVIRONMENT;
     if (kind !== 'dynamic-import') return null;
-    const isOtherCommand =
-      /commands?$/.test(from) && !COMMON_COMMANDS.some((name) => specifier === `./commands/${name}.js`);
+    const isOtherCommand = ['table', 'commands'].includes(from) && !COMMON_COMMANDS.includes(to);
     return isOtherCommand || ['revision-at', 'streamed-range'].includes(to) || specifier.endsWith('/client/index.js')
       ? UNUSED
       : null;
@@ -54,7 +53,7 @@ export const kvctlBundle = await bundle.write({
 });
 await bundle.close();
 
-// The path of earlier releases keeps working.
+// The tests and the benchmarks start dist/cli/kvctl.js of any commit, so that file runs the bundle too.
 writeFileSync(
   entry,
   "#!/usr/bin/env node\nimport { createRequire } from 'node:module';\ncreateRequire(import.meta.url)('./kvctl.cjs');\n",

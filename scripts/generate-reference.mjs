@@ -8,7 +8,7 @@ const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const built = (path) => import(join(root, 'dist', 'cli', path));
 const { ALIASES, envName, FLAGS, GROUPS: FLAG_GROUPS } = await built('kvd/flags.js');
 const { COMMANDS, GROUPS, REFUSED } = await built('kvctl/commands.js');
-const { GLOBAL_FLAGS } = await built('kvctl/flag.js');
+const { GLOBAL_FLAGS } = await built('kvctl/syntax/flag.js');
 
 /** Descriptions of the exit codes in cli/kvctl/exit.ts. */
 const EXIT_CODES = {

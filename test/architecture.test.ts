@@ -76,6 +76,7 @@ describe('the rules', () => {
     ['src/raft/log.ts', "const s = await import('../storage/log.js');", 'storage/ stands above raft/'],
     ['src/raft/a/b.ts', "import {\n  type A,\n  b,\n} from '../../watch/hub.js';", 'watch/ stands above raft/'],
     ['src/watch/hub.ts', "import { Client } from '../client/index.js';", 'not for the server'],
+    ['src/node/node.ts', "import { rejoin } from '../remote-cluster/rejoin.js';", 'no layer imports "remote-cluster"'],
     ['src/client/keys.ts', "import { limits } from '../limits.js';", 'proto and errors only'],
     [
       'src/lock-queue/turn.ts',

@@ -33,11 +33,11 @@ folders:
     files:
       counters: { minutes: 0.5 }
       demo: { minutes: 1.5, guards: [examples/dispatch] }
-      failover: { minutes: 5, guards: [src/backup/standby, src/client/regions, cli/changes] }
+      failover: { minutes: 5, guards: [src/backup/standby, src/client/regions, src/remote-cluster] }
       operations: { minutes: 4, guards: [src/client, src/auth, src/lease] }
       ownership: { minutes: 1 }
       queue: { minutes: 0.5 }
-      regional-clusters: { minutes: 1, guards: [src/client/regions, cli/kvctl/agent] }
+      regional-clusters: { minutes: 1, guards: [src/client/regions, cli/kvctl/commands/agent] }
       regions: { minutes: 1, guards: [src/placement] }
       service: { minutes: 0.5 }
   go:
@@ -71,7 +71,7 @@ folders:
     guards: [src/net/tcp-listen.ts, src/net/lookup.ts, src/net/peer/proxy.ts]
     files:
       addresses: { minutes: 1.5, needs: [cc, ip, etcd, etcdctl] }
-      first-commands: { minutes: 5, parts: 3, guards: [README.md, docs/guide/getting-started.md, cli/kvctl/cluster] }
+      first-commands: { minutes: 5, parts: 3, guards: [README.md, docs/guide/getting-started.md, cli/kvctl/commands/local] }
   memory:
     group: faults
     guards: [src/server, src/net, src/mvcc]
@@ -116,11 +116,11 @@ folders:
     files:
       backup: { minutes: 1 }
       etcd-files: { minutes: 1 }
-      etcd-source: { minutes: 1, guards: [cli/changes] }
-      guides: { minutes: 3, guards: [src/backup, cli/changes, docs/guide] }
+      etcd-source: { minutes: 1, guards: [src/remote-cluster] }
+      guides: { minutes: 3, guards: [src/backup, src/remote-cluster, docs/guide] }
       kubernetes: { minutes: 2 }
       offline: { minutes: 2 }
-      pair-upgrade: { minutes: 2, guards: [src/backup/standby, cli/changes] }
+      pair-upgrade: { minutes: 2, guards: [src/backup/standby, src/remote-cluster] }
       rescue: { minutes: 2, guards: [src/backup/rescue, src/disk] }
       s3: { minutes: 1, guards: [src/backup/repository, src/net/s3] }
       shapes: { minutes: 15, parts: 3 }

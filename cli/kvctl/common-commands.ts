@@ -2,19 +2,19 @@
 // because loading their modules one by one would take several times as long as starting Node.js.
 
 import '../../src/client/connection/connection.js';
-import './commands/alarm.js';
-import './commands/compaction.js';
-import './commands/del.js';
-import './commands/endpoint.js';
-import './commands/get.js';
-import './commands/lease.js';
-import './commands/member.js';
-import './commands/put.js';
-import './commands/version.js';
-import './http2-channel.js';
-import './printers/create-printer.js';
-import './printers/simple.js';
-import { findCommand } from './find-command.js';
+import './commands/maintenance/alarm.js';
+import './commands/maintenance/compaction.js';
+import './commands/keys/del.js';
+import './commands/members/endpoint.js';
+import './commands/keys/get.js';
+import './commands/leases/lease.js';
+import './commands/members/member.js';
+import './commands/keys/put.js';
+import './commands/help/version.js';
+import './connection/http2-channel.js';
+import './output/create-printer.js';
+import './output/simple.js';
+import { findCommand } from './syntax/find-command.js';
 
 /** Each is the first word of commands, and the name of their module. Those that are not imported above load on demand. */
 export const COMMON_COMMANDS: readonly string[] =

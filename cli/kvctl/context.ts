@@ -9,15 +9,15 @@ import { mayUseProxy } from '../../src/client/connection/proxy.js';
 import type { Client, Credentials, Session, TlsOptions } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
 import { startTimer } from '../../src/timer.js';
-import { withChannelFlags } from './channel-flags.js';
-import type { ParsedFlags } from './cobra.js';
-import { type Protection, tlsFor } from './encryption.js';
+import { withChannelFlags } from './connection/channel-flags.js';
+import { type Protection, tlsFor } from './connection/encryption.js';
+import { credentials, tlsOptions } from './connection/identity.js';
+import { errorText, isLate } from './connection/rpc-error.js';
 import { Exit, ExitError, refuse } from './exit.js';
-import type { GlobalOptions } from './flag.js';
-import { credentials, tlsOptions } from './identity.js';
-import { OUTPUT_VERSIONS, type Printer } from './printers/printer.js';
-import { errorText, isLate } from './rpc-error.js';
-import { anyAbort } from './signals.js';
+import { OUTPUT_VERSIONS, type Printer } from './output/printer.js';
+import { anyAbort } from './process/signals.js';
+import type { ParsedFlags } from './syntax/cobra.js';
+import type { GlobalOptions } from './syntax/flag.js';
 import { fromUtf8, inline, warn, writeError } from './text.js';
 
 /** The longest delay that a timer supports, 24 days. Used in place of no timeout. */
@@ -43,7 +43,7 @@ const needsProxy = (endpoint: string): boolean => mayUseProxy(endpoint.replace(/
 
 async function lightEnvironment(needsTls: boolean): Promise<ClientEnvironment> {
   const tls = needsTls ? await import('../../src/client/connection/tls.js') : undefined;
-  return (await import('./http2-channel.js')).http2Environment(tls?.createSecurer);
+  return (await import('./connection/http2-channel.js')).http2Environment(tls?.createSecurer);
 }
 
 /** Reports an option that the client library refuses as an invalid flag. */
@@ -92,7 +92,7 @@ export class Context {
   /** The endpoints that --discovery-srv finds, or else --endpoints. Throws ExitError. */
   async endpoints(): Promise<readonly string[]> {
     if (this.global.discoverySrv === '') return cleanEndpoints(this.global.endpoints);
-    this.#discovered ??= import('./discovery.js').then(async ({ discoverEndpoints }) => {
+    this.#discovered ??= import('./connection/discovery.js').then(async ({ discoverEndpoints }) => {
       const found = await discoverEndpoints(this.global, warn);
       // A domain may list its members with and without TLS.
       const secure = found.filter((url) => url.startsWith('https:'));
@@ -121,7 +121,7 @@ export class Context {
   /** Returns the printer for --write-out. Throws ExitError for an unknown format. */
   async printer(): Promise<Printer> {
     if (this.#printer === undefined) {
-      const { createPrinter } = await import('./printers/create-printer.js');
+      const { createPrinter } = await import('./output/create-printer.js');
       const { writeOut, hex, outputVersion } = this.global;
       const version =
         OUTPUT_VERSIONS.find((known) => known === outputVersion) ?? refuse('--output-version must be 3.4, 3.6 or 3.7');
@@ -288,12 +288,12 @@ export class Context {
   }
 
   async #explainTimeout(endpoint: string): Promise<string> {
-    const { explainTimeout } = await import('./reach.js');
+    const { explainTimeout } = await import('./connection/reach.js');
     return explainTimeout(endpoint, tlsOptions(this.global, [endpoint]));
   }
 
   async #diagnoseEndpoint(endpoint: string): Promise<string | undefined> {
-    const { diagnoseEndpoint } = await import('./reach.js');
+    const { diagnoseEndpoint } = await import('./connection/reach.js');
     return diagnoseEndpoint(endpoint, tlsOptions(this.global, [endpoint]));
   }
 

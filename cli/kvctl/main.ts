@@ -1,17 +1,17 @@
 // The kvctl program: finds the command, parses its flags and runs it. Syntax and exit codes are etcdctl's.
 
 import { RpcError } from '../../src/errors.js';
-import { checkArguments } from './arguments.js';
-import { optionsOf, type ParsedFlags, parseFlags, UsageError } from './cobra.js';
+import { commandHelp, groupHelp, rootHelp } from './commands/help/help.js';
+import { errorText } from './connection/rpc-error.js';
 import { Context } from './context.js';
-import { EnvironmentConflict, withEnvironment } from './environment-flags.js';
 import { Exit, ExitError, refuseFormat, SilentExit } from './exit.js';
-import { type Found, findCommand, UnknownCommand } from './find-command.js';
-import { type Flag, GLOBAL_FLAGS } from './flag.js';
-import { commandHelp, groupHelp, rootHelp } from './help.js';
-import { checkFlags } from './ignored-flags.js';
-import { errorText } from './rpc-error.js';
-import { hideSecrets, shownValue } from './secrets.js';
+import { checkArguments } from './syntax/arguments.js';
+import { optionsOf, type ParsedFlags, parseFlags, UsageError } from './syntax/cobra.js';
+import { EnvironmentConflict, withEnvironment } from './syntax/environment-flags.js';
+import { type Found, findCommand, UnknownCommand } from './syntax/find-command.js';
+import { type Flag, GLOBAL_FLAGS } from './syntax/flag.js';
+import { checkFlags } from './syntax/ignored-flags.js';
+import { hideSecrets, shownValue } from './syntax/secrets.js';
 import { fromUtf8, rawArguments, write, writeError } from './text.js';
 
 function helpOf({ spec, group }: Found): string {

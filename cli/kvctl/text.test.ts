@@ -4,11 +4,11 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import { Limit } from '../../proto/gen/hexkeep.js';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { Member } from '../../proto/gen/rpc.js';
-import { list as listLimits } from './commands/limit.js';
-import { check } from './commands/routing.js';
+import { list as listLimits } from './commands/access/limit.js';
+import { check } from './commands/partitions/routing.js';
 import type { Context } from './context.js';
-import { createPrinter } from './printers/create-printer.js';
-import type { Printer } from './printers/printer.js';
+import { createPrinter } from './output/create-printer.js';
+import type { Printer } from './output/printer.js';
 import { escapeBytes, fromUtf8, writeError } from './text.js';
 
 afterEach(() => vi.restoreAllMocks());

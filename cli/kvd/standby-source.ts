@@ -49,16 +49,18 @@ export function clusterAt(settings: Settings, config: NodeConfig, urls: readonly
       const caFile = settings.get('standby-trusted-ca-file');
       const trusted = caFile ? new TrustWatch(caFile) : undefined;
       const options = await connectionOptions(settings, urls);
-      const { detectServer, etcdSource } = await import('../changes/etcd-source.js');
+      const { detectServer, etcdSource } = await import('../../src/remote-cluster/etcd-source.js');
       const source =
         (await detectServer(options, signal)) === 'etcd'
           ? etcdSource(options, spoolIn(config.dataDir))
-          : (await import('../changes/remote-source.js')).remoteSource(options, undefined, { onEncrypted });
+          : (await import('../../src/remote-cluster/remote-source.js')).remoteSource(options, undefined, {
+              onEncrypted,
+            });
       const ca = typeof options.tls === 'object' ? options.tls.ca : undefined;
       return trusted === undefined || ca === undefined ? source : untilDistrusted(source, trusted, ca);
     },
     control: async (clusterId) => {
-      const { sourceControl } = await import('../changes/source-control.js');
+      const { sourceControl } = await import('../../src/remote-cluster/source-control.js');
       return sourceControl(await connectionOptions(settings, urls), clusterId);
     },
   };

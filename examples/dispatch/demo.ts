@@ -4,7 +4,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { LocalCluster } from '../../cli/kvctl/cluster/local-cluster.js';
+import { LocalCluster } from '../../cli/kvctl/commands/local/cluster/local-cluster.js';
 import { Client } from '../../src/client/index.js';
 import { ConfigError } from '../../src/errors.js';
 import { pause } from '../../src/timer.js';

@@ -1,6 +1,6 @@
 // Injects the faults of a run and reports what they affected.
 
-import type { LocalCluster } from '../../cli/kvctl/cluster/local-cluster.js';
+import type { LocalCluster } from '../../cli/kvctl/commands/local/cluster/local-cluster.js';
 import { pause } from '../../src/timer.js';
 import type { Fleet } from './fleet.js';
 import type { CityLines } from './lines.js';

@@ -1,7 +1,7 @@
 // Grows the cluster while rides are dispatched: nodes join, and partitions are split until there is one per node. A
 // cluster also splits busy partitions automatically, but a run is too short for that.
 
-import type { LocalCluster, LocalMember } from '../../cli/kvctl/cluster/local-cluster.js';
+import type { LocalCluster, LocalMember } from '../../cli/kvctl/commands/local/cluster/local-cluster.js';
 import { PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
 import type { Client } from '../../src/client/index.js';
 import { pause } from '../../src/timer.js';

@@ -1,7 +1,7 @@
 // `npm start`: the geo-cell dispatch demo.
 
 import { Command } from 'commander';
-import { ignoreHangupUnderNohup } from '../../cli/kvctl/hangup.js';
+import { ignoreHangupUnderNohup } from '../../cli/kvctl/process/hangup.js';
 import { DEMO_OPTIONS, DEMO_SUMMARY, type Options, parseOptions } from './options.js';
 import { runDemo } from './run.js';
 

@@ -1,6 +1,6 @@
 // Runs two cities in two regions. Each region has its own nodes, and a placement rule keeps each city's keys there.
 
-import type { LocalCluster, LocalMember } from '../../cli/kvctl/cluster/local-cluster.js';
+import type { LocalCluster, LocalMember } from '../../cli/kvctl/commands/local/cluster/local-cluster.js';
 import { type Client, textOf } from '../../src/client/index.js';
 import type { CityRun } from './city-run.js';
 import type { CityLines } from './lines.js';

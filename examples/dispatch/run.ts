@@ -1,7 +1,7 @@
 // Runs the dispatch demo. Each cell of a city is led by one dispatcher under a lease, and only that leader may change
 // its rides. Faults are injected throughout, and the history is verified at the end.
 
-import { isHangupIgnored } from '../../cli/kvctl/hangup.js';
+import { isHangupIgnored } from '../../cli/kvctl/process/hangup.js';
 import { Demo } from './demo.js';
 import { keptText } from './kept-files.js';
 import type { Options } from './options.js';

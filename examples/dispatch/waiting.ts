@@ -1,6 +1,6 @@
 // The waits of both demos. Each gives up only after a time without progress, so a slow machine takes longer instead of failing.
 
-import { StallTimer } from '../../cli/kvctl/cluster/stall-timer.js';
+import { StallTimer } from '../../cli/kvctl/commands/local/cluster/stall-timer.js';
 import { isTransient } from '../../src/client/base/timing.js';
 import { pause } from '../../src/timer.js';
 

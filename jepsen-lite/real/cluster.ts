@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { memberFlags } from '../../cli/kvctl/cluster/member-process.js';
+import { memberFlags } from '../../cli/kvctl/commands/local/cluster/member-process.js';
 import type { NodeDisk } from './disk/types.js';
 import { removeLeftovers, serversOf, TemporaryFolder } from './leftovers.js';
 import { chooseNetwork } from './network/choose.js';

@@ -1,7 +1,7 @@
 // One kvd process of a fault test. It reports unexpected exits, and a graceful stop that fails.
 
 import { readFileSync } from 'node:fs';
-import { type Exit, type Launch, MemberProcess } from '../../cli/kvctl/cluster/member-process.js';
+import { type Exit, type Launch, MemberProcess } from '../../cli/kvctl/commands/local/cluster/member-process.js';
 import { onExit } from './leftovers.js';
 import { within } from './wait.js';
 

@@ -1,6 +1,5 @@
 // The restore workload on a simulated cluster, with clock steps, volume rollbacks, crashes and frozen clients.
 
-import { remoteSource } from '../../cli/changes/remote-source.js';
 import { automaticContinuation } from '../../src/backup/continuation.js';
 import { BackupRunner } from '../../src/backup/continuous/runner.js';
 import { MemoryStore } from '../../src/backup/repository/memory-store.js';
@@ -8,6 +7,7 @@ import { Repository } from '../../src/backup/repository/repository.js';
 import { highestRevisionUsed, markRestored } from '../../src/backup/repository/restore-marks.js';
 import { openBackup } from '../../src/backup/repository/restore-point.js';
 import type { ConnectionOptions } from '../../src/client/index.js';
+import { remoteSource } from '../../src/remote-cluster/remote-source.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import type { Verdict } from '../checkers/types.js';
 import { Recorder } from '../history/recorder.js';

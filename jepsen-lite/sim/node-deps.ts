@@ -1,10 +1,10 @@
 // What `kvd` gives a node besides its settings and its runtime.
 
-import { remoteSource } from '../../cli/changes/remote-source.js';
-import { sourceControl } from '../../cli/changes/source-control.js';
 import type { StandbySource } from '../../src/backup/standby/follower.js';
 import type { ConnectionOptions } from '../../src/client/index.js';
 import type { NodeDeps } from '../../src/node/node.js';
+import { remoteSource } from '../../src/remote-cluster/remote-source.js';
+import { sourceControl } from '../../src/remote-cluster/source-control.js';
 import type { Runtime } from '../../src/runtime/ports.js';
 import { simEnvironment } from './environment.js';
 import { simListener } from './listener.js';

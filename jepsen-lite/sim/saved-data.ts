@@ -1,13 +1,13 @@
 // The two sources of a restore: a snapshot file and a continuous backup.
 
 import { buffer } from 'node:stream/consumers';
-import { remoteSource } from '../../cli/changes/remote-source.js';
 import { BackupRunner } from '../../src/backup/continuous/runner.js';
 import { MemoryStore } from '../../src/backup/repository/memory-store.js';
 import { Repository } from '../../src/backup/repository/repository.js';
 import { openBackup } from '../../src/backup/repository/restore-point.js';
 import { SnapshotReader } from '../../src/backup/snapshot-file.js';
 import type { SnapshotSource } from '../../src/backup/snapshot-source.js';
+import { remoteSource } from '../../src/remote-cluster/remote-source.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import type { SimCluster } from './cluster.js';
 

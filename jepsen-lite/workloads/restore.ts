@@ -1,6 +1,5 @@
 // Runs a continuous backup to an unreliable target during writes, then restores it to random revisions.
 
-import { remoteSource } from '../../cli/changes/remote-source.js';
 import { LeaseService, RangeRequest } from '../../proto/gen/rpc.js';
 import { BackupRunner } from '../../src/backup/continuous/runner.js';
 import { MemoryStore } from '../../src/backup/repository/memory-store.js';
@@ -11,6 +10,7 @@ import type { SnapshotSource } from '../../src/backup/snapshot-source.js';
 import { type Client, type KeyValue, op } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
 import { openMvcc } from '../../src/mvcc/state-machine.js';
+import { remoteSource } from '../../src/remote-cluster/remote-source.js';
 import type { Runtime } from '../../src/runtime/ports.js';
 import { backoffMs } from '../../src/runtime/retry.js';
 import { openStores } from '../../src/storage/stores.js';

@@ -30,7 +30,7 @@ export async function recordNames(root) {
   const manifest = readJson(join(root, 'package.json'));
   const { FLAGS, ALIASES } = await load(root, 'dist/cli/kvd/flags.js');
   const { OBSOLETE } = await load(root, 'dist/cli/kvd/no-op-flags.js');
-  const { GLOBAL_FLAGS } = await load(root, 'dist/cli/kvctl/flag.js');
+  const { GLOBAL_FLAGS } = await load(root, 'dist/cli/kvctl/syntax/flag.js');
   const { COMMANDS, GROUPS } = await load(root, 'dist/cli/kvctl/commands.js');
   const flagsOf = ({ path, flags = [] }) => {
     const group = GROUPS.find((each) => path.startsWith(`${each.path} `));

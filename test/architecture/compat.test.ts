@@ -7,7 +7,7 @@ import { importsOf } from './scan.js';
 
 /** The only files outside a compat/ folder that may import from one. */
 const IMPORTERS = [
-  'cli/kvctl/commands/downgrade-data.ts',
+  'cli/kvctl/commands/upgrade/downgrade-data.ts',
   'src/client/recipes/ownership/directory.ts',
   'src/errors.ts',
   'src/mvcc/state-machine.ts',
@@ -20,9 +20,8 @@ const IMPORTERS = [
 
 /** Files whose comments concern every upgrade or downgrade, or etcd's releases, and so name no version. */
 const ANY_RELEASE = [
-  'cli/changes/etcd-source.ts',
-  'cli/kvctl/commands/downgrade-data.ts',
-  'cli/kvctl/commands/upgrade.ts',
+  'cli/kvctl/commands/upgrade/downgrade-data.ts',
+  'cli/kvctl/commands/upgrade/upgrade.ts',
   'src/backup/snapshot-file.ts',
   'src/data-directory/compat/downgrade-data.ts',
   'src/data-directory/member-identity.ts',
@@ -31,6 +30,7 @@ const ANY_RELEASE = [
   'src/multiraft/transport/lineage.ts',
   'src/mvcc/tables/member-table.ts',
   'src/mvcc/tables/user-table.ts',
+  'src/remote-cluster/etcd-source.ts',
 ];
 
 const sources = productSources();

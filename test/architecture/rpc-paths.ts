@@ -5,7 +5,7 @@ import { importsOf, scan } from './scan.js';
 
 const TABLE = ['src/server/method-table.ts', 'src/server/method-info.ts'];
 /** These name the RPCs that they call. */
-const CALLERS = ['src/client/', 'src/net/peer/link.ts'];
+const CALLERS = ['src/client/', 'src/remote-cluster/', 'src/net/peer/link.ts'];
 /** These attach handlers to descriptors. */
 const SERVICES = ['src/server/services/', 'src/server/pipeline.ts'];
 

@@ -56,6 +56,9 @@ const QUEUE = 'lock-queue';
 /** Outside the stack: PEM files and certificate verification, shared by net/ and the client library. */
 const X509 = 'x509';
 
+/** Above the stack: what kvd and kvctl use to follow or fence another cluster, through the client library. */
+const REMOTE = 'remote-cluster';
+
 /** The client library runs in the user's program, so it must not depend on the server. */
 const CLIENT_MAY_IMPORT = ['proto', 'errors', 'collections', 'deadline-heap', 'replica-balancer', 'value-kinds', QUEUE];
 /** The client library shares these files of the runtime. They import only common files. */
@@ -99,7 +102,7 @@ const TIMER = 'timer';
 const PLATFORM = ['runtime', 'disk', 'net'];
 
 /** Layers that may read clocks, set timers, draw random numbers, open sockets and files. */
-const WITH_EFFECTS = new Set([...PLATFORM, 'client', X509]);
+const WITH_EFFECTS = new Set([...PLATFORM, 'client', REMOTE, X509]);
 
 const EFFECTS: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['the clock (Date)', /(?<![.\w$])(?:new\s+Date\b|Date\s*[.(])/g],
@@ -143,6 +146,7 @@ export function forbidden(from: string, to: string): string | undefined {
   if (to === X509) return from === 'net' || from === 'client' ? undefined : 'only net/ and client/ verify certificates';
   if (to === TIMER)
     return WITH_EFFECTS.has(from) ? undefined : 'only runtime/, disk/, net/ and client/ make timers: take the port';
+  if (from === REMOTE) return undefined;
   if (to === 'client') return 'the client library is for users, not for the server';
   if (from === 'proto') return 'proto/ imports nothing of ours';
   if (from === 'client')

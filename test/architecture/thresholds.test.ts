@@ -6,7 +6,7 @@ import { FIXED_CONSTANTS } from './fixed-constants.js';
 import { limitsCopiedIn, thresholdsIn } from './thresholds.js';
 
 const sources = readdirSync('src', { recursive: true, encoding: 'utf8' })
-  .filter((path) => path.endsWith('.ts') && !/\.test\.ts$|\/testing\/|^client\//.test(path))
+  .filter((path) => path.endsWith('.ts') && !/\.test\.ts$|\/testing\/|^(client|remote-cluster)\//.test(path))
   .map((path) => ({ path, text: readFileSync(`src/${path}`, 'utf8') }));
 const server = sources.filter(({ path }) => !/^(limits\.ts|constants\/)/.test(path));
 const varied = Object.entries(declaredLimits).flatMap(([name, limit]) =>

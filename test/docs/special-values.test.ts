@@ -28,7 +28,7 @@ const TESTED: readonly (readonly [flag: string, file: string, text?: string])[] 
   ['backup restore --routing-rules', KVCTL, '--routing-rules=none'],
   ['backup run --retention', 'src/backup/continuous/runner.long.test.ts', 'retentionMs: 0'],
   ['changes --from-revision', KVCTL],
-  ['cluster up --base-port', 'cli/kvctl/cluster/local-cluster.long.test.ts', 'basePort: 0'],
+  ['cluster up --base-port', 'cli/kvctl/commands/local/cluster/local-cluster.long.test.ts', 'basePort: 0'],
   ['cluster up --cors', 'test/browser/other-sites.long.test.ts', '--cors=*'],
   ['cluster up --host-whitelist', 'test/browser/other-sites.long.test.ts', '--host-whitelist=*'],
   // It becomes --auto-compaction-retention=0ms.

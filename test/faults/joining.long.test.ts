@@ -3,7 +3,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { diagnoseEndpoint } from '../../cli/kvctl/reach.js';
+import { diagnoseEndpoint } from '../../cli/kvctl/connection/reach.js';
 import { Client } from '../../src/client/index.js';
 import { freePorts } from '../../src/net/free-ports.js';
 import { TestAuthority } from '../support/fakes/certificates.js';

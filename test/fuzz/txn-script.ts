@@ -2,8 +2,8 @@
 
 import * as fc from 'fast-check';
 import { expect } from 'vitest';
+import { parseComparison, parseOperation } from '../../cli/kvctl/commands/keys/txn-input.js';
 import { ExitError } from '../../cli/kvctl/exit.js';
-import { parseComparison, parseOperation } from '../../cli/kvctl/txn-input.js';
 import { Compare, RequestOp } from '../../proto/gen/rpc.js';
 import { damaged, holds, orRefusal } from './property.js';
 

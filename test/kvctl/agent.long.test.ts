@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import type { Message } from '../../cli/kvctl/agent/program.js';
+import type { Message } from '../../cli/kvctl/commands/agent/program.js';
 import { Client } from '../../src/client/index.js';
 import { track } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { statOf } from '../../cli/kvctl/family.js';
+import { statOf } from '../../cli/kvctl/process/family.js';
 import { Client } from '../../src/client/index.js';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';

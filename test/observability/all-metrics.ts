@@ -1,8 +1,8 @@
 // The metrics of a member with every optional feature enabled, and those of `kvctl recipe export`.
 
 import { Registry } from 'prom-client';
-import { addRecipeMetrics } from '../../cli/kvctl/recipes/metrics.js';
-import { Survey } from '../../cli/kvctl/recipes/survey.js';
+import { addRecipeMetrics } from '../../cli/kvctl/commands/recipes/metrics.js';
+import { Survey } from '../../cli/kvctl/commands/recipes/survey.js';
 import { BackupStats } from '../../src/backup/continuous/settings.js';
 import { createMetrics, type Metrics, type MetricsOptions } from '../../src/observability/metrics.js';
 import type { RequestCounters } from '../../src/observability/requests/request-metrics.js';

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { COMMANDS, GROUPS } from '../../cli/kvctl/commands.js';
-import { type Flag, GLOBAL_FLAGS } from '../../cli/kvctl/flag.js';
+import { type Flag, GLOBAL_FLAGS } from '../../cli/kvctl/syntax/flag.js';
 import { findFlag } from '../../cli/kvd/flags.js';
 import { OBSOLETE } from '../../cli/kvd/no-op-flags.js';
 import { ROOT } from '../support/harness/paths.js';

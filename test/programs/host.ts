@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { MemberProcess } from '../../cli/kvctl/cluster/member-process.js';
+import { MemberProcess } from '../../cli/kvctl/commands/local/cluster/member-process.js';
 import { KVService } from '../../proto/gen/rpc.js';
 import type { Cluster } from '../support/harness/cluster.js';
 import type { Caller } from '../support/harness/rpc.js';

@@ -2,8 +2,6 @@
 
 import { readdirSync } from 'node:fs';
 import { afterEach, expect, it } from 'vitest';
-import { detectServer, etcdSource } from '../../cli/changes/etcd-source.js';
-import { sourceControl } from '../../cli/changes/source-control.js';
 import { AuthService } from '../../proto/gen/auth.js';
 import type { ChangeBatch } from '../../proto/gen/changes.js';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
@@ -11,6 +9,8 @@ import type { SnapshotBlock } from '../../proto/gen/snapshot.js';
 import type { ChangeSource } from '../../src/backup/changes/source.js';
 import { historyOf } from '../../src/backup/etcd/fixture.js';
 import { EndpointsConnection } from '../../src/client/connection/connection.js';
+import { detectServer, etcdSource } from '../../src/remote-cluster/etcd-source.js';
+import { sourceControl } from '../../src/remote-cluster/source-control.js';
 import { realVerifyBcrypt } from '../../src/runtime/real.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { until } from '../support/harness/wait.js';

@@ -1,7 +1,7 @@
 // The users of the two-region demo. Each cluster has its own, with the permissions that docs/guide/regions.md lists.
 
 import { readFileSync } from 'node:fs';
-import { MIRRORED_PREFIX, SHARED_COUNTER } from '../../../cli/kvctl/cluster/local-regions.js';
+import { MIRRORED_PREFIX, SHARED_COUNTER } from '../../../cli/kvctl/commands/local/cluster/local-regions.js';
 import { Client, type PermissionKind, RegionalClient, type RegionalOptions } from '../../../src/client/index.js';
 import { errors } from '../../../src/errors.js';
 import { retried } from '../waiting.js';

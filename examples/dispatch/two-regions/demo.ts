@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { LocalRegions } from '../../../cli/kvctl/cluster/local-regions.js';
+import { LocalRegions } from '../../../cli/kvctl/commands/local/cluster/local-regions.js';
 import { pause } from '../../../src/timer.js';
 import { settles } from '../waiting.js';
 import { LINK_USER, secure } from './access.js';

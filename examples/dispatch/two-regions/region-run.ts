@@ -2,8 +2,8 @@
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { LOADING_TIMEOUT_MS } from '../../../cli/kvctl/cluster/local-cluster.js';
-import { SHARED_COUNTER } from '../../../cli/kvctl/cluster/local-regions.js';
+import { LOADING_TIMEOUT_MS } from '../../../cli/kvctl/commands/local/cluster/local-cluster.js';
+import { SHARED_COUNTER } from '../../../cli/kvctl/commands/local/cluster/local-regions.js';
 import { jsonOf, type MergeableCounter, type OwnershipGroup, type RegionalClient } from '../../../src/client/index.js';
 import { pause, startTimer } from '../../../src/timer.js';
 import { retried, settles, waitFor } from '../waiting.js';

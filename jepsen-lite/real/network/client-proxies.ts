@@ -3,7 +3,7 @@
 
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { Gate, tie } from '../../../cli/kvctl/cluster/pipe.js';
+import { Gate, tie } from '../../../cli/kvctl/commands/local/cluster/pipe.js';
 import { CLIENTS, type Lines } from './lines.js';
 
 interface ProxyOptions {

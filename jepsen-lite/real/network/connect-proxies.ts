@@ -3,7 +3,7 @@
 
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
-import { Gate, tie } from '../../../cli/kvctl/cluster/pipe.js';
+import { Gate, tie } from '../../../cli/kvctl/commands/local/cluster/pipe.js';
 import { lookupBothFamilies } from '../../../src/net/lookup.js';
 import { hostAndPort } from './client-proxies.js';
 import type { Lines } from './lines.js';

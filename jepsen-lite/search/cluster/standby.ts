@@ -1,11 +1,11 @@
 // A standby cluster copies the workload's cluster while its own members crash. After its promotion it must match the model.
 
-import { remoteSource } from '../../../cli/changes/remote-source.js';
-import { sourceControl } from '../../../cli/changes/source-control.js';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
 import { AlarmType } from '../../../proto/gen/rpc.js';
 import { StandbyService, StandbyStatus } from '../../../proto/gen/standby.js';
 import type { Client } from '../../../src/client/index.js';
+import { remoteSource } from '../../../src/remote-cluster/remote-source.js';
+import { sourceControl } from '../../../src/remote-cluster/source-control.js';
 import { SimCluster } from '../../sim/cluster.js';
 import { simEnvironment } from '../../sim/environment.js';
 import { difference, show } from '../model/difference.js';

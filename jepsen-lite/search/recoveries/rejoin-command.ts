@@ -1,9 +1,9 @@
 // `kvctl standby rejoin` as an operator runs it, also by mistake. A command that is refused must change nothing.
 
 import { buffer } from 'node:stream/consumers';
-import { type RejoinOptions, rejoin } from '../../../cli/changes/rejoin.js';
 import { Standing } from '../../../proto/gen/hexkeep.js';
 import { textOf } from '../../../src/client/index.js';
+import { type RejoinOptions, rejoin } from '../../../src/remote-cluster/rejoin.js';
 import { openFile } from '../../sim/saved-data.js';
 import type { Pair } from './pair.js';
 import type { Site } from './site.js';

@@ -1,6 +1,6 @@
 // The ways to a healthy pair (docs/guide/standby.md).
 
-import type { RejoinOptions } from '../../../cli/changes/rejoin.js';
+import type { RejoinOptions } from '../../../src/remote-cluster/rejoin.js';
 import { changeLayout } from './layout-changes.js';
 import type { Pair } from './pair.js';
 import { besideStockClient, makeMistakes, runRejoin, swapAddresses } from './rejoin-command.js';

@@ -1,7 +1,6 @@
 // The change stream of a simulated cluster, in process and through the Changes service.
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { remoteSource } from '../../../cli/changes/remote-source.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import type { ChangeBatch } from '../../../proto/gen/changes.js';
 import { RoutingEdit } from '../../../proto/gen/routing.js';
@@ -14,6 +13,7 @@ import type { NodeConfig } from '../../../src/config.js';
 import { errors } from '../../../src/errors.js';
 import { limits } from '../../../src/limits.js';
 import { PeerMethod } from '../../../src/multiraft/group-handle.js';
+import { remoteSource } from '../../../src/remote-cluster/remote-source.js';
 
 const WAIT_MS = 60_000;
 const usual = { ...limits };

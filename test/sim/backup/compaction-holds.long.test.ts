@@ -1,7 +1,6 @@
 // Timed compactions wait for backups and standbys, but only while their history is in nobody's way.
 
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { remoteSource } from '../../../cli/changes/remote-source.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { ChangesService } from '../../../proto/gen/changes.js';
 import { DiagnosticsService } from '../../../proto/gen/diagnostics.js';
@@ -15,6 +14,7 @@ import { errors } from '../../../src/errors.js';
 import type { NodeServices } from '../../../src/kv/node-services.js';
 import { limits } from '../../../src/limits.js';
 import { PeerMethod } from '../../../src/multiraft/group-handle.js';
+import { remoteSource } from '../../../src/remote-cluster/remote-source.js';
 import { StoreError } from '../../../src/runtime/object-store.js';
 import { seeds } from '../../support/seeds.js';
 import { STANDBYS, StandbyScene } from './standby-scene.js';

@@ -2,11 +2,11 @@
 
 import { buffer } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
-import { rejoin } from '../../../cli/changes/rejoin.js';
 import type { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { StandbyRole } from '../../../proto/gen/standby_log.js';
 import { errors } from '../../../src/errors.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
+import { rejoin } from '../../../src/remote-cluster/rejoin.js';
 import { operatorOf, promote, type TwoSites, withStandby } from './two-sites.js';
 
 const DETACH = { force: true, detach: true };

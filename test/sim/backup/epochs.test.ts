@@ -2,11 +2,11 @@
 
 import { buffer } from 'node:stream/consumers';
 import { expect, it, vi } from 'vitest';
-import { rejoin } from '../../../cli/changes/rejoin.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { ServerService, Standing } from '../../../proto/gen/hexkeep.js';
 import { op } from '../../../src/client/index.js';
 import { errors } from '../../../src/errors.js';
+import { rejoin } from '../../../src/remote-cluster/rejoin.js';
 import { clientUrlsOf, FORCE, operatorOf, promote, statusOf, type TwoSites, withStandby } from './two-sites.js';
 
 it.each(['kept', 'emptied'])('keeps clients from a lost cluster that returns, if the first primary was %s', (way) =>

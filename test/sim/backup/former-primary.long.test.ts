@@ -1,13 +1,13 @@
 // What a cluster keeps, and what it must forget, when it follows the cluster that has taken over from it.
 
 import { expect, it } from 'vitest';
-import { rejoin } from '../../../cli/changes/rejoin.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { PartitionsService, RoutingService } from '../../../proto/gen/hexkeep.js';
 import { memberSource } from '../../../src/backup/changes/member-source.js';
 import type { GroupHandle } from '../../../src/multiraft/group-handle.js';
 import { StandbyPhase } from '../../../src/mvcc/tables/standby-table.js';
 import type { Node } from '../../../src/node/node.js';
+import { rejoin } from '../../../src/remote-cluster/rejoin.js';
 import { RejoinScene } from './rejoin-scene.js';
 import { clientUrlsOf, FORCE, operatorOf, promote, statusOf, withStandby } from './two-sites.js';
 

@@ -1,7 +1,6 @@
 // `standby rejoin` after mistakes and double failures, and with a third cluster.
 
 import { expect, it, vi } from 'vitest';
-import { type Rejoined, type RejoinOptions, rejoin } from '../../../cli/changes/rejoin.js';
 import { isToldOfCompaction } from '../../../jepsen-lite/search/recoveries/plain-watchers.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
@@ -9,6 +8,7 @@ import { saveSnapshot } from '../../../jepsen-lite/sim/saved-data.js';
 import { StandbyService, StandbyStatus, SwitchoverStep } from '../../../proto/gen/standby.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { errors } from '../../../src/errors.js';
+import { type Rejoined, type RejoinOptions, rejoin } from '../../../src/remote-cluster/rejoin.js';
 import { FORCE, operatorOf, promote, statusOf, type TwoSites, withStandby } from './two-sites.js';
 
 const put = (cluster: SimCluster, key: string, value = ''): Promise<unknown> => operatorOf(cluster).kv.put(key, value);

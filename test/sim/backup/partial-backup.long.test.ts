@@ -1,7 +1,6 @@
 // The continuous backup continues without an unreachable partition, and says what it lacks.
 
 import { expect } from 'vitest';
-import { sourceOver } from '../../../cli/changes/remote-source.js';
 import type { RegionsScene } from '../../../jepsen-lite/sim/regions-scene.js';
 import { EventType } from '../../../proto/gen/kv.js';
 import { memberSource } from '../../../src/backup/changes/member-source.js';
@@ -11,6 +10,7 @@ import { type Catalog, expired } from '../../../src/backup/repository/catalog.js
 import type { Repository } from '../../../src/backup/repository/repository.js';
 import { openBackup } from '../../../src/backup/repository/restore-point.js';
 import { verifyHistory } from '../../../src/backup/repository/verify.js';
+import { sourceOver } from '../../../src/remote-cluster/remote-source.js';
 import {
   LOSABLE,
   loseEu,

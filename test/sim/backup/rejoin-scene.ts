@@ -1,7 +1,6 @@
 // Two simulated clusters with a login and random writes, of which one is lost and rejoins.
 
 import { expect } from 'vitest';
-import { type LostChanges, type Rejoined, type RejoinOptions, rejoin } from '../../../cli/changes/rejoin.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { sourceAt } from '../../../jepsen-lite/sim/node-deps.js';
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
@@ -10,6 +9,7 @@ import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import { type Client, op } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { startNode } from '../../../src/node/node.js';
+import { type LostChanges, type Rejoined, type RejoinOptions, rejoin } from '../../../src/remote-cluster/rejoin.js';
 
 const WAIT_MS = 300_000;
 const KEYS = 60;

@@ -1,13 +1,13 @@
 // A standby that is restored, with and without --standby-of (rule X8), and what a rejoin checks first (rule X9).
 
 import { describe, expect, it } from 'vitest';
-import { type Rejoined, type RejoinOptions, rejoin } from '../../../cli/changes/rejoin.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
 import { type OpenSaved, saveSnapshot } from '../../../jepsen-lite/sim/saved-data.js';
 import { SwitchoverStep } from '../../../proto/gen/standby.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { errors } from '../../../src/errors.js';
+import { type Rejoined, type RejoinOptions, rejoin } from '../../../src/remote-cluster/rejoin.js';
 import { Health } from '../../../src/server/health.js';
 import { Serving } from '../../../src/server/serving.js';
 import { clientUrlsOf, FORCE, operatorOf, promote, statusOf, type TwoSites, withStandby } from './two-sites.js';

@@ -1,7 +1,7 @@
 // What `kvctl endpoint health`, /health and reads say about a cluster that does not serve.
 
 import { expect, it } from 'vitest';
-import { probeQuorum } from '../../../cli/kvctl/quorum-probe.js';
+import { probeQuorum } from '../../../cli/kvctl/connection/quorum-probe.js';
 import type { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
 import { saveSnapshot } from '../../../jepsen-lite/sim/saved-data.js';

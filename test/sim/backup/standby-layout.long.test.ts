@@ -1,7 +1,6 @@
 // What a standby takes from its source besides the keys, and what it refuses to load.
 
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { remoteSource } from '../../../cli/changes/remote-source.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { simEnvironment } from '../../../jepsen-lite/sim/environment.js';
 import { MARK } from '../../../jepsen-lite/sim/regions-scene.js';
@@ -11,6 +10,7 @@ import type { ChangeSource } from '../../../src/backup/changes/source.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { limits } from '../../../src/limits.js';
 import type { Node } from '../../../src/node/node.js';
+import { remoteSource } from '../../../src/remote-cluster/remote-source.js';
 
 const GROWS = { partitions: 0, grows: true };
 const ALL = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };

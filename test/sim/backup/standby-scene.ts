@@ -1,7 +1,5 @@
 // Two simulated clusters on one network: a source (n1 to n3) and its standby (s1 to s3).
 
-import { remoteSource } from '../../../cli/changes/remote-source.js';
-import { sourceControl } from '../../../cli/changes/source-control.js';
 import { peerUrlOf, SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { simListener } from '../../../jepsen-lite/sim/listener.js';
 import { KVService } from '../../../proto/gen/rpc.js';
@@ -12,6 +10,8 @@ import type { Client, ConnectionOptions } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { type Node, startNode } from '../../../src/node/node.js';
 import { createNodeConfig } from '../../../src/node/node-config.js';
+import { remoteSource } from '../../../src/remote-cluster/remote-source.js';
+import { sourceControl } from '../../../src/remote-cluster/source-control.js';
 
 const WAIT_MS = 120_000;
 const ALL = Buffer.of(0);

@@ -1,7 +1,6 @@
 // A backup and a standby whose source returns to an earlier copy of its volumes, and one that only seems to.
 
 import { expect, it, vi } from 'vitest';
-import { remoteSource } from '../../../cli/changes/remote-source.js';
 import { RoutingEdit } from '../../../proto/gen/routing.js';
 import { KVService } from '../../../proto/gen/rpc.js';
 import { memberSource } from '../../../src/backup/changes/member-source.js';
@@ -13,6 +12,7 @@ import { verifyHistory } from '../../../src/backup/repository/verify.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { errors } from '../../../src/errors.js';
 import { PeerMethod } from '../../../src/multiraft/group-handle.js';
+import { remoteSource } from '../../../src/remote-cluster/remote-source.js';
 import { AUTO, STANDBYS, StandbyScene } from './standby-scene.js';
 
 const { signal: NEVER } = new AbortController();

@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { applyPlan, keysAt } from '../../../cli/kvctl/commands/history/undo/apply.js';
+import { makePlan } from '../../../cli/kvctl/commands/history/undo/plan.js';
+import { snapshotKeys } from '../../../cli/kvctl/commands/history/undo/snapshot-keys.js';
+import { Spool } from '../../../cli/kvctl/commands/history/undo/spool.js';
 import type { Context } from '../../../cli/kvctl/context.js';
-import { keyRange } from '../../../cli/kvctl/key-range.js';
-import { applyPlan, keysAt } from '../../../cli/kvctl/undo/apply.js';
-import { makePlan } from '../../../cli/kvctl/undo/plan.js';
-import { snapshotKeys } from '../../../cli/kvctl/undo/snapshot-keys.js';
-import { Spool } from '../../../cli/kvctl/undo/spool.js';
+import { keyRange } from '../../../cli/kvctl/syntax/key-range.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { RegionsScene } from '../../../jepsen-lite/sim/regions-scene.js';
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';

@@ -1,7 +1,7 @@
 // One server process, etcd or Hexkeep, started with the same flags.
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { type Exit, MemberProcess, memberFlags } from '../../../cli/kvctl/cluster/member-process.js';
+import { type Exit, MemberProcess, memberFlags } from '../../../cli/kvctl/commands/local/cluster/member-process.js';
 import { track } from './cleanup.js';
 import { ETCD_PROGRAM, KVD } from './paths.js';
 import { cleanEnvironment } from './programs.js';
