@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { ROOT } from '../test/support/harness/paths.js';
@@ -19,13 +19,6 @@ it('lists the benchmarks, and refuses an unknown name', () => {
 });
 
 it('passes the options to the named benchmark, or else to "rows"', () => {
-  expect(bench('grow', '--help').stdout).toContain('Usage: npm run bench -- grow');
+  expect(bench('split', '--help').stdout).toContain('Usage: npm run bench -- split');
   expect(bench('--keys', '5').stderr).toContain('at least 1000');
-});
-
-it('is what every bench: script runs', () => {
-  const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { scripts: object };
-  const commands = Object.entries(scripts).flatMap(([name, command]) => (name.startsWith('bench:') ? [command] : []));
-  const names = commands.map((command) => /^node dist\/bench\/main\.js (\S+)/.exec(command)?.[1]);
-  expect(Object.keys(BENCHMARKS)).toEqual(expect.arrayContaining(names));
 });

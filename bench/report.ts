@@ -1,49 +1,34 @@
 // `npm run bench -- report`: compares Hexkeep with etcd, and writes the results and the tables.
 
-import { InvalidArgumentError, Option } from 'commander';
+import { Option } from 'commander';
 import { benchmark } from './benchmarks.js';
 import { HARD_CASES } from './hard-cases/hard-cases.js';
 import { note } from './note.js';
-import { operationsNamed } from './operations/all-operations.js';
 import { DEFAULT_KEYS } from './operations/operation.js';
 import { keyCount, positive, serverIn, someOf, whole } from './options.js';
 import {
   allServers,
   DEFAULT_PARTS,
   measureParts,
-  operationResults,
   PARTS,
   type Part,
   type ReportOptions,
   rowResults,
 } from './report/parts.js';
 import { checkRuns, outOption, publishComparison, saved } from './report/publish.js';
-import { type Comparison, MAIN_PARTS } from './report/results.js';
+import type { Comparison } from './report/results.js';
 import { details } from './report/sections.js';
 import { FAILURE_PREFIX } from './report/tables.js';
 import { rowsNamed } from './rows/all-rows.js';
 import type { Row } from './rows/row.js';
-import { parseOptions } from './scale-out/options.js';
-import { runScaleOut } from './scale-out/run.js';
-
-/** This part is an alias for the puts of `npm run bench -- scale-out`. */
-const SPLITS = 'splits';
-
-function partsNamed(text: string): (Part | typeof SPLITS)[] {
-  return text.split(',').flatMap((name) => {
-    if (name === 'main') return MAIN_PARTS;
-    if (name === SPLITS || Object.hasOwn(PARTS, name)) return name as Part | typeof SPLITS;
-    throw new InvalidArgumentError(`there is no part "${name}": choose from main, ${Object.keys(PARTS).join(', ')}.`);
-  });
-}
 
 const command = benchmark('report')
-  .addOption(outOption(['rows', 'operations', 'cases']))
+  .addOption(outOption(['rows', 'cases']))
   .option('--render', 'with --out: measure nothing, and use the results that are in the folder', false)
   .addOption(
     new Option('--parts <names>', `separated by commas; --out keeps the others (default: ${DEFAULT_PARTS})`)
-      .argParser(partsNamed)
-      .conflicts(['rows', 'operations']),
+      .argParser(someOf(Object.keys(PARTS) as Part[]))
+      .conflicts(['rows']),
   )
   .option(
     '--against <folder>',
@@ -55,7 +40,7 @@ const command = benchmark('report')
   .option('--runs <n>', 'runs of each measurement, of which the tables have the median and the range', whole, 3)
   .option(
     '--keys <n>',
-    'number of keys; the part "deletion" has ten times as many, "disk" half and "production" a tenth',
+    'number of keys; the part "disk" has half as many, and "production" a tenth',
     keyCount,
     DEFAULT_KEYS,
   )
@@ -63,24 +48,20 @@ const command = benchmark('report')
   .option('--warm-up <seconds>', 'length of the load before a measurement', positive, 8)
   .option('--attempts <n>', 'how often to try a measurement that other processes disturb', whole, 2)
   .option('--timeout <seconds>', 'time after which a row or an operation counts as failed', positive, 90)
-  .option('--gigabytes <n>', 'data of the part "big-member"', positive, 10)
-  .option('--minutes <n>', 'length of the updates of the part "big-member"', positive, 60)
   .option('--rows <names>', 'only these rows, separated by commas', rowsNamed)
-  .option('--operations <names>', 'only these operations, separated by commas', operationsNamed)
   .addOption(
     new Option('--cases <names>', `only these hard cases, separated by commas: ${HARD_CASES.join(', ')}`)
       .argParser(someOf(HARD_CASES))
       .implies({ parts: ['hard-cases'] })
-      .conflicts(['rows', 'operations']),
+      .conflicts(['rows']),
   )
   .addHelpText(
     'after',
     `
-Parts ("main" selects the first four):
+Parts:
 ${Object.entries(PARTS)
   .map(([name, { summary }]) => `  ${name.padEnd(12)}${summary}`)
   .join('\n')}
-  ${SPLITS.padEnd(12)}runs the benchmark scale-out with --parts emulated --rows put
 
 HEXKEEP_GO_LOAD selects a build of bench/go; by default it is built from Debian's packages.
 HEXKEEP_ETCD selects the etcd binary; the default is the one on the PATH. With --out, each part is saved when it ends.
@@ -94,9 +75,8 @@ const options = command.parse().opts<
   ReportOptions & {
     out?: string;
     render: boolean;
-    parts?: readonly (Part | typeof SPLITS)[];
+    parts?: readonly Part[];
     rows?: readonly Row[];
-    operations?: readonly string[];
   }
 >();
 
@@ -109,35 +89,17 @@ function publish(results: Comparison): void {
 }
 
 async function results(): Promise<Comparison> {
-  const { rows, operations, parts = DEFAULT_PARTS } = options;
+  const { rows, parts = DEFAULT_PARTS } = options;
   if (options.render) {
     const earlier = saved<Comparison>(options.out, 'comparison');
     publish(earlier);
     return earlier;
   }
-  if (rows === undefined && operations === undefined)
-    return measureParts(
-      parts.filter((part) => part !== SPLITS),
-      options,
-      publish,
-    );
-  return {
-    ...(rows !== undefined && {
-      variants: await rowResults(
-        rows.map((row) => [row]),
-        options,
-        allServers(options),
-      ),
-    }),
-    ...(operations !== undefined && { operations: await operationResults(operations, options) }),
-  };
+  if (rows === undefined) return measureParts(parts, options, publish);
+  const groups = rows.map((row) => [row]);
+  return { variants: await rowResults(groups, options, allServers(options)) };
 }
 
 const text = details(await results());
 process.stdout.write(`${text}\n`);
 process.exitCode = text.includes(FAILURE_PREFIX) ? 1 : 0;
-if (options.parts?.includes(SPLITS) === true) {
-  const { seconds, runs, render, out } = options;
-  const puts = parseOptions(['--parts=emulated', '--rows=put']);
-  if (!(await runScaleOut({ ...puts, seconds, runs, render, ...(out !== undefined && { out }) }))) process.exitCode = 1;
-}

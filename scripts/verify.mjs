@@ -1,5 +1,5 @@
 // The long verification: many simulated seeds, hours of real faults, every mutant, and the simulation's line coverage.
-// Prints a summary of the run and saves it as .verify/summary.md. The `mutants` part also writes docs/mutants.md.
+// Prints a summary of the run and saves it as .verify/summary.md. The `mutants` part also writes jepsen-lite/mutants.md.
 //
 //   npm run verify                                  everything; takes hours on two cores
 //   npm run verify -- --seeds=500 --minutes=5       a shorter run

@@ -22,6 +22,8 @@ export const PAGES = [
   'SECURITY.md',
   'CONTRIBUTING.md',
   'test/README.md',
+  'bench/cost-check.md',
+  'jepsen-lite/mutants.md',
   ...pagesIn('docs'),
   ...pagesIn('examples'),
 ];

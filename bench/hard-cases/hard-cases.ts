@@ -4,7 +4,6 @@
 import { ALLOCATOR_ENVIRONMENT } from '../../cli/kvd/allocator.js';
 import { TestAuthority } from '../../test/support/fakes/certificates.js';
 import { tlsFlags } from '../clusters/access-control.js';
-import { mediansOrFailure } from '../clusters/on-each.js';
 import { separateHttpPort } from '../clusters/production.js';
 import type { Server } from '../clusters/servers.js';
 import { measureOperations, type OperationResult, type Setup } from '../operations/measure-operations.js';
@@ -34,11 +33,9 @@ export async function measureHardCases(
       timeout,
       valueBytes: LARGE_VALUE_BYTES,
       environment: ALLOCATOR_ENVIRONMENT,
-      probesBlocks: false,
       ...shape,
     };
-    const columns = on.map((server) => ({ name: server.name, server, setup }));
-    return measureOperations([scenario], cases, columns, runs, mediansOrFailure);
+    return measureOperations(scenario, cases, on, setup, runs);
   };
   const authority = new TestAuthority();
   try {

@@ -6,8 +6,8 @@ import { Keys } from '../load/data.js';
 import { fill, inParallel, OPERATIONS_PER_TXN } from '../load/fill.js';
 import { CountingWatch } from '../load/reads.js';
 import { untilIdle } from '../measure/cost.js';
-import { compact, deleteAll, expectCount, onLeader, PODS, put, resized } from '../operations/all-operations.js';
 import { type Scenario, scaled } from '../operations/operation.js';
+import { compact, deleteAll, expectCount, onLeader, PODS, put, resized } from './pod-steps.js';
 
 const KEYS = 500_000;
 const NODES = new Keys('/registry/leases/node-');

@@ -7,12 +7,12 @@ import { Keys, randomBelow, VALUE_BYTES } from '../load/data.js';
 import { fill, inParallel } from '../load/fill.js';
 import { runSteps } from '../load/loops.js';
 import { leaderFirst } from '../measure/measure.js';
-import { onLeader, PODS, put, resized } from '../operations/all-operations.js';
 import { despiteTimeouts } from '../operations/despite-timeouts.js';
 import { type OperationContext, type Scenario, scaled } from '../operations/operation.js';
 import { withConnections } from '../rows/connections.js';
 import { kubernetesRequests, kubernetesRow } from '../rows/kubernetes.js';
 import type { RowContext } from '../rows/row.js';
+import { onLeader, PODS, put, resized } from './pod-steps.js';
 
 const SMALL = new Keys('/registry/small/');
 const LISTED = new Keys('/registry/services/');

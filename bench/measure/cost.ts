@@ -1,7 +1,6 @@
 // Measures what one operation costs the servers, including the work that it leaves to the background.
 
-import { readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { writeFileSync } from 'node:fs';
 import { sleep } from '../../test/support/harness/wait.js';
 import { processCpuUs, residentBytes, threadsCpuUs } from './cpu.js';
 
@@ -17,8 +16,6 @@ const FINISHED_WINDOWS = 8;
 const IDLE_WAIT_MS_MAX = 60_000;
 /** The error of `processCpuUs`: one tick each for user and system time. */
 const ROUNDING_US = 20_000;
-/** The resolution of `block-probe.cts`. */
-export const BLOCK_MS_MIN = 10;
 
 export interface Cost {
   /** CPU time of all members, until they are idle again. */
@@ -27,8 +24,6 @@ export interface Cost {
   readonly wallSeconds: number;
   /** The largest peak resident memory of a member. */
   readonly peakBytes: number;
-  /** The longest event-loop block of a member; undefined for etcd. */
-  readonly blockMs?: number | undefined;
 }
 
 const exactCpuUs = (pid: number): number => [...threadsCpuUs(pid).values()].reduce((total, us) => total + us, 0);
@@ -67,22 +62,16 @@ export async function untilIdle(
 export const untilFinished = (pids: () => readonly number[], clock = cpuClock(pids)): Promise<number> =>
   untilIdle(pids, clock, FINISHED_WINDOWS);
 
-/** The Node option that makes a member append its event-loop blocks to the file `blocks` in its cluster's folder. */
-export const BLOCK_PROBE = `--require=${fileURLToPath(new URL('./block-probe.cjs', import.meta.url))}`;
-
 export interface Measured {
   readonly pids: () => readonly number[];
-  /** The file of `BLOCK_PROBE`, if the members have the probe. */
-  readonly blocksFile: string | undefined;
   /** Resolves when all members have applied all writes. */
   readonly applied: () => Promise<unknown>;
 }
 
-export async function costOf(work: () => Promise<unknown>, { pids, blocksFile, applied }: Measured): Promise<Cost> {
+export async function costOf(work: () => Promise<unknown>, { pids, applied }: Measured): Promise<Cost> {
   await untilIdle(pids);
   // Writing 5 resets the peak to the current resident memory (proc(5)).
   for (const pid of pids()) writeFileSync(`/proc/${pid}/clear_refs`, '5');
-  if (blocksFile !== undefined) writeFileSync(blocksFile, '');
   const clock = cpuClock(pids);
   const start = performance.now();
   await work();
@@ -90,6 +79,5 @@ export async function costOf(work: () => Promise<unknown>, { pids, blocksFile, a
   await applied();
   const cpuSeconds = (await untilFinished(pids, clock)) / 1e6;
   const peakBytes = Math.max(...pids().map((pid) => residentBytes(pid, 'VmHWM')));
-  const blocks = blocksFile === undefined ? undefined : readFileSync(blocksFile, 'latin1').split('\n');
-  return { cpuSeconds, wallSeconds, peakBytes, blockMs: blocks?.reduce((max, ms) => Math.max(max, Number(ms)), 0) };
+  return { cpuSeconds, wallSeconds, peakBytes };
 }

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { operationNames, operationsNamed } from './all-operations.js';
 import type { Scenario } from './operation.js';
 import { isFailure, type Runner, runScenario } from './run-scenario.js';
 
@@ -53,9 +52,4 @@ it('does not repeat a needed operation that has failed', async () => {
 
 it('reports a cluster that does not start', async () => {
   expect(await run('fill', 'start')).toEqual(['start', 'fill: too slow']);
-});
-
-it('has unique names, and lists them for an unknown one', () => {
-  expect(new Set(operationNames).size).toBe(operationNames.length);
-  expect(() => operationsNamed('fill,lost')).toThrow(/no operation "lost": choose from fill, /);
 });

@@ -5,7 +5,7 @@ import type { Conditions, Run } from './results.js';
 export const distinct = <T>(values: readonly T[]): T[] => [...new Set(values)];
 export const count = (n: number): string => n.toLocaleString('en-US');
 
-export const machine = ({ date, cores, node, build = 'of an unknown version' }: Run): string =>
+export const machine = ({ date, cores, node, build }: Run): string =>
   `on ${date} with Hexkeep ${build}, Node.js ${node} and ${cores} cores`;
 
 export function measuredWith({ run, etcd, etcdBuild }: Pick<Conditions, 'run'> & Partial<Conditions>): string {

@@ -17,12 +17,9 @@ type Groups = readonly (readonly Row[])[];
 /** The rows of each part. The rows of a group share a cluster, in this order, which saves filling it again. */
 export const GROUPS: Readonly<Record<RowPart, Groups>> = {
   small: [rowsNamed('get64,put64,cas64,watch')],
-  large: [rowsNamed('bigput64')],
-  kubernetes: [rowsNamed('kubernetes')],
   failover: [rowsNamed('gap')],
   production: [productionRows],
   variants: ['put64', 'bigput64,compactput64', 'kubernetes'].map(rowsNamed),
-  more: ['get1000,get1,put1', 'put1000,hotput64', 'newput64,lock64,keepalive64', 'bigget64'].map(rowsNamed),
 };
 
 type Outcome = Measurement | Failure;

@@ -3,7 +3,7 @@
 import { TestAuthority } from '../../test/support/fakes/certificates.js';
 import type { Cluster } from '../../test/support/harness/cluster.js';
 import { etcdVersion } from '../clusters/etcd-version.js';
-import { mediansOrFailure, onEach } from '../clusters/on-each.js';
+import { onEach } from '../clusters/on-each.js';
 import { CONNECTIONS, startProduction } from '../clusters/production.js';
 import { clusterOptions, ENCRYPTED, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
 import { measureHardCases } from '../hard-cases/hard-cases.js';
@@ -11,12 +11,7 @@ import { goProgram } from '../load/go-load.js';
 import type { Load } from '../measure/measure.js';
 import { OTHER_BUILD } from '../measure/result-table.js';
 import { note } from '../note.js';
-import { scenarios } from '../operations/all-operations.js';
-import { measureOperations } from '../operations/measure-operations.js';
-import { measureBigMembers } from '../parts/big-member.js';
 import { measureDiskUse } from '../parts/disk-use.js';
-import { measureDeletion } from '../parts/mass-deletion.js';
-import { LARGE_VALUE_BYTES } from '../rows/put-and-get.js';
 import type { Row } from '../rows/row.js';
 import { GROUPS, measureRows, onClusters } from './measure-rows.js';
 import { type Comparison, type Conditions, describeRun, type Parts, type RowResults } from './results.js';
@@ -25,9 +20,6 @@ export interface ReportOptions extends Load {
   /** Path of another build's kvd. Its figures are printed, but not saved. */
   readonly against?: string;
   readonly againstName?: string;
-  /** The data and the length of the updates of the part `big-member`. */
-  readonly gigabytes: number;
-  readonly minutes: number;
   /** The selected rows of the part `hard-cases`. */
   readonly cases?: readonly string[];
   readonly etcdBuild?: string;
@@ -36,8 +28,6 @@ export interface ReportOptions extends Load {
 }
 
 export type Part = keyof Parts;
-
-const OPERATIONS = ['fill', 'list', 'list-cold', 'delete', 'compact-range'];
 
 function serversOf({ against, againstName }: ReportOptions): Server[] {
   const name = againstName === undefined ? OTHER_BUILD : `${OTHER_BUILD} (${againstName})`;
@@ -78,13 +68,6 @@ async function productionResults(given: ReportOptions): Promise<Parts['productio
   }
 }
 
-export async function operationResults(names: readonly string[], options: ReportOptions): Promise<Parts['operations']> {
-  const setup = { keys: options.keys, valueBytes: LARGE_VALUE_BYTES, members: 3, timeout: options.timeout };
-  const columns = serversOf(options).map((server) => ({ name: server.name, server, setup }));
-  const about = { ...conditions(options), valueBytes: LARGE_VALUE_BYTES };
-  return { ...about, operations: await measureOperations(scenarios, names, columns, options.runs, mediansOrFailure) };
-}
-
 type PartTable = {
   readonly [P in Part]: { readonly summary: string; readonly measure: (options: ReportOptions) => Promise<Parts[P]> };
 };
@@ -94,8 +77,6 @@ export const PARTS: PartTable = {
     summary: 'gets, puts, compare-and-set and watch latency with 256 B values',
     measure: (o) => rowResults(GROUPS.small, o),
   },
-  large: { summary: 'puts of 2 kB values', measure: (o) => rowResults(GROUPS.large, o) },
-  kubernetes: { summary: 'the Kubernetes-shaped mix', measure: (o) => rowResults(GROUPS.kubernetes, o) },
   failover: {
     summary: 'the time without writes after the leader is killed',
     measure: (o) => rowResults(GROUPS.failover, o),
@@ -108,27 +89,9 @@ export const PARTS: PartTable = {
     summary: 'encryption at rest, and puts during a compaction',
     measure: (o) => rowResults(GROUPS.variants, o, allServers(o)),
   },
-  more: {
-    summary: 'other numbers of callers, new and hot keys, locks and leases',
-    measure: (o) => rowResults(GROUPS.more, o),
-  },
-  operations: {
-    summary: 'bulk fill, lists, range delete and compaction',
-    measure: (options) => operationResults(OPERATIONS, options),
-  },
   'hard-cases': {
     summary: 'new and restarted members, bulk work, and reads at older revisions; --keys scales the work',
     measure: async (o) => ({ ...conditions(o), operations: await measureHardCases(serversOf(o), o) }),
-  },
-  deletion: {
-    summary: 'the delay of writes during a mass deletion, for this build and etcd',
-    measure: async (options) => {
-      const about = { ...conditions(options), keys: 10 * options.keys };
-      const work = (cluster: Cluster) => measureDeletion(cluster, about.keys);
-      // The time is for the fill, the deletion and the compaction.
-      const setup = { size: 3, runs: options.runs, seconds: 3 * options.timeout };
-      return { ...about, outcomes: await onEach([HEXKEEP, ETCD], setup, work) };
-    },
   },
   disk: {
     summary: 'disk use of compressible, Kubernetes-like objects',
@@ -137,15 +100,6 @@ export const PARTS: PartTable = {
       const work = (cluster: Cluster) => measureDiskUse(cluster, about.keys);
       const setup = { size: 1, runs: options.runs, seconds: 3 * options.timeout };
       return { ...about, outcomes: await onEach(serversOf(options), setup, work) };
-    },
-  },
-  'big-member': {
-    summary: 'start time, memory and disk use of one member; needs free space for three times its data',
-    measure: async (options) => {
-      const { gigabytes, minutes, timeout, runs } = options;
-      const data = { keys: Math.ceil((gigabytes * 1e9) / LARGE_VALUE_BYTES), valueBytes: LARGE_VALUE_BYTES, minutes };
-      const seconds = 60 * minutes + (2 + gigabytes) * timeout;
-      return { run: describeRun(), runs, ...data, outcomes: await measureBigMembers([HEXKEEP], data, runs, seconds) };
     },
   },
 };

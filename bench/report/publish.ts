@@ -10,12 +10,12 @@ import { scaleOutChart } from '../scale-out/chart.js';
 import { merge, type Point } from '../scale-out/results.js';
 import { scaleOutSections } from '../scale-out/tables.js';
 import { type SteadyResults, steadySections } from '../steady/results.js';
-import type { Comparison, Scaling } from './results.js';
-import { comparisonSections, readmeSections, scalingSections, withSections } from './sections.js';
+import type { Comparison } from './results.js';
+import { comparisonSections, readmeSections, withSections } from './sections.js';
 
 export const DOCS = join(ROOT, 'docs');
 
-type Name = 'comparison' | 'scaling' | 'encrypted-scaling' | 'scale-out' | 'steady';
+type Name = 'comparison' | 'scale-out' | 'steady';
 
 const PAGE = 'benchmarks.md';
 
@@ -62,15 +62,6 @@ function published(key: string, value: unknown): unknown {
 /** The results are written first, so that `--render` can repeat the rest if it fails. */
 const save = (folder: string, name: Name, results: object): void =>
   write(resultsFile(folder, name), `${JSON.stringify(results, published, 2)}\n`);
-
-/** Writes the results, and beside them a page with their tables. */
-export function publishScaling(folder: string, name: Name, results: Scaling): void {
-  save(folder, name, results);
-  write(
-    join(folder, 'benchmarks', `${name}.md`),
-    `# Scaling\n\n${Object.values(scalingSections(results)).join('\n\n')}\n`,
-  );
-}
 
 /** The results of the folder, or else the published ones. */
 const current = <T>(folder: string, name: Name): T =>

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { removeFolder, temporaryFolder } from '../../test/support/harness/cleanup.js';
@@ -14,10 +14,10 @@ import { rowsNamed } from '../rows/all-rows.js';
 import { scaleOutSections } from '../scale-out/tables.js';
 import { type GroupMeter, measureRows } from './measure-rows.js';
 import { overview } from './overview.js';
-import { DOCS, publishComparison, publishScaling, saved } from './publish.js';
-import type { Comparison, Parts, RowOutcomes, RowResults, Scaling } from './results.js';
+import { DOCS, publishComparison, saved } from './publish.js';
+import type { Comparison, Parts, RowOutcomes, RowResults } from './results.js';
 import { comparisonSections, details, readmeSections, withSections } from './sections.js';
-import { coresTable, deletionTable, ratioTable, rowsTable, scalingTable } from './tables.js';
+import { coresTable, diskTable, ratioTable, rowsTable } from './tables.js';
 
 const measured = (perSecond: number, cpuUs: number, otherCores = 0): Measurement => ({
   perSecond,
@@ -27,7 +27,7 @@ const measured = (perSecond: number, cpuUs: number, otherCores = 0): Measurement
   generatorUs: 5,
   otherCores,
 });
-const cost = (cpuSeconds: number, blockMs?: number): Cost => ({ cpuSeconds, wallSeconds: 1, peakBytes: 2e8, blockMs });
+const cost = (cpuSeconds: number): Cost => ({ cpuSeconds, wallSeconds: 1, peakBytes: 2e8 });
 const FAILED = { error: 'not finished after 90 s' };
 const row = (name: string, outcomes: RowOutcomes['outcomes']): RowOutcomes => ({ name, title: name, outcomes });
 const operation = (name: string, outcomes: OperationResult['outcomes']): OperationResult => ({
@@ -42,12 +42,11 @@ const rowResults = (rows: RowOutcomes[], etcd = '3.6.14'): RowResults => ({
 });
 const body = (table: string): string[] => table.split('\n').slice(2);
 
-const operations = (...all: OperationResult[]): Parts['operations'] => ({
+const operations = (...all: OperationResult[]): Parts['hard-cases'] => ({
   run,
   etcd: '3.6.14',
   keys: 100_000,
   runs: 3,
-  valueBytes: 2_000,
   operations: all,
 });
 
@@ -62,10 +61,15 @@ describe('the tables', () => {
   });
 
   it('show the median and the range of each figure, unless a run has failed', () => {
-    const runs = [3, 1, 8].map((n) => ({ deleteMs: n, compactMs: 100 - n, otherMs: 5, insideMs: 6 }));
+    const runs = [3, 1, 8].map((n) => ({
+      liveBytes: n * 1e6,
+      filledBytes: (100 - n) * 1e6,
+      updatedBytes: 5e6,
+      totalBytes: 6e6,
+    }));
     const outcomes = { hexkeep: mediansOrFailure(runs), etcd: mediansOrFailure([...runs, FAILED]) };
-    expect(body(deletionTable(outcomes)).slice(0, 2)).toEqual([
-      '| hexkeep | 3.00 (1.00–8.00) | 97.0 (92.0–99.0) | 5.00 | 6.00 |',
+    expect(body(diskTable(outcomes)).slice(0, 2)).toEqual([
+      '| hexkeep | 3 (1–8) | 97 (92–99) | 5 | 6 |',
       '| etcd | **failed** | – | – | – |',
     ]);
   });
@@ -75,16 +79,6 @@ describe('the tables', () => {
     expect(body(coresTable([row('put64', { hexkeep: figures, etcd: figures })]))).toEqual([
       '| put64 | 50.0 / 50.0 | 80.0 / 80.0 | 20,000 / 100,000 |',
     ]);
-  });
-
-  it.each([
-    [cost(1), cost(13), /13\.0×.* met/],
-    [cost(1), cost(13.2), /13\.2×.*missed/],
-    [cost(0), cost(0.04), /2\.00×.* met/],
-    [cost(0), cost(1), /50\.0×.*missed/],
-    [cost(1), FAILED, /1\.00 \/ failed.*missed/],
-  ])('judge the growth from %j to %j', (small, large, expected) => {
-    expect(body(scalingTable([operation('list', { small, large })]))[0]).toMatch(expected);
   });
 });
 
@@ -161,16 +155,21 @@ describe('the overview', () => {
   });
 
   it('ignores the conditions of parts that it does not show, which the details give', () => {
-    const comparison = { small, large: rowResults([], '3.7.1') };
+    const comparison = { small, variants: rowResults([], '3.7.1') };
     expect(overview(comparison)).toBe(overview({ small }));
-    expect(details(comparison).match(/## \w+|etcd 3\.\d/g)).toEqual(['## small', 'etcd 3.6', '## large', 'etcd 3.7']);
+    expect(details(comparison).match(/## \w+|etcd 3\.\d/g)).toEqual([
+      '## small',
+      'etcd 3.6',
+      '## variants',
+      'etcd 3.7',
+    ]);
   });
 });
 
 describe('the page', () => {
   const comparison: Comparison = {
     small: rowResults([row('put64', { hexkeep: measured(2_000, 60), etcd: measured(1_000, 100) })]),
-    'hard-cases': operations(operation('fill', { hexkeep: cost(1, 20), etcd: cost(2) })),
+    'hard-cases': operations(operation('fill', { hexkeep: cost(1), etcd: cost(2) })),
   };
 
   function emptyFolder(): string {
@@ -191,19 +190,19 @@ describe('the page', () => {
 
   it('keeps the parts that were not measured', () => {
     const folder = emptyFolder();
-    const large = { ...rowResults([row('bigput64', {})], '3.7.1'), etcdBuild: 'from source' };
+    const variants = { ...rowResults([row('bigput64', {})], '3.7.1'), etcdBuild: 'from source' };
     publishComparison(folder, comparison);
-    publishComparison(folder, { large });
+    publishComparison(folder, { variants });
     expect(saved<Comparison>(folder, 'comparison')).toEqual({
       ...saved<Comparison>(DOCS, 'comparison'),
       ...comparison,
-      large,
+      variants,
     });
   });
 
   it('does not get the figures of another build', () => {
     const folder = emptyFolder();
-    const outcomes = { hexkeep: measured(2, 1), [`${OTHER_BUILD} (0.2.0)`]: measured(1, 1) };
+    const outcomes = { hexkeep: measured(2, 1), [`${OTHER_BUILD} (main)`]: measured(1, 1) };
     publishComparison(folder, { variants: rowResults([row('put64', outcomes)]) });
     expect(saved<Comparison>(folder, 'comparison').variants?.rows).toEqual([row('put64', { hexkeep: measured(2, 1) })]);
   });
@@ -212,19 +211,6 @@ describe('the page', () => {
     const names = [...Object.keys({ ...comparisonSections({}), ...scaleOutSections([]) }), 'steady'];
     const page = readFileSync(join(DOCS, 'benchmarks.md'), 'utf8');
     expect([...page.matchAll(/<!-- begin (\S+) -->/g)].map(([, name]) => name).sort()).toEqual(names.sort());
-  });
-
-  it('does not get the scaling results, which have their own page', () => {
-    const folder = emptyFolder();
-    const scaling: Scaling = {
-      ...{ run, keys: 100_000, members: 1, isEncrypted: false },
-      operations: [operation('list', { small: cost(1), large: cost(9) })],
-      heap: { keys: 2_000_000, heapMiB: 256, operations: [operation('heap-delete', { hexkeep: cost(5, 30) })] },
-    };
-    publishScaling(folder, 'scaling', scaling);
-    expect(readFileSync(join(folder, 'benchmarks', 'scaling.md'), 'utf8')).toMatch(/9\.00×.*heap-delete/s);
-    expect(saved<Scaling>(folder, 'scaling')).toEqual(scaling);
-    expect(readdirSync(folder)).toEqual(['benchmarks']);
   });
 
   it('must have the markers of a section', () => {

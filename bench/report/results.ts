@@ -4,18 +4,15 @@ import { availableParallelism } from 'node:os';
 import { describeBuild } from '../clusters/build.js';
 import type { Measurement } from '../measure/result-table.js';
 import type { OperationResult } from '../operations/measure-operations.js';
-import type { Size } from '../operations/operation.js';
 import { type Failure, isFailure } from '../operations/run-scenario.js';
-import type { BigMember, BigMemberData } from '../parts/big-member.js';
 import type { DiskUse } from '../parts/disk-use.js';
-import type { DeletionDelays } from '../parts/mass-deletion.js';
 
 export interface Run {
   readonly date: string;
   readonly cores: number;
   readonly node: string;
-  /** Identifies the server's code. Results of 0.3.0 and earlier may lack it. */
-  readonly build?: string;
+  /** Identifies the server's code. */
+  readonly build: string;
 }
 
 export const describeRun = (): Run => ({
@@ -56,7 +53,7 @@ export interface ProductionResults extends RowResults {
   readonly connections: number;
 }
 
-export interface OperationResults extends Conditions, Size {
+export interface OperationResults extends Conditions {
   readonly operations: readonly OperationResult[];
 }
 
@@ -65,18 +62,12 @@ export interface ServerResults<T> extends Conditions {
   readonly outcomes: Record<string, T | Failure>;
 }
 
-/** The parts that `--parts main` selects. */
-export const MAIN_PARTS = ['small', 'large', 'kubernetes', 'failover'] as const;
-export const ROW_PARTS = [...MAIN_PARTS, 'production', 'variants', 'more'] as const;
-export type RowPart = (typeof ROW_PARTS)[number];
+export type RowPart = 'small' | 'failover' | 'production' | 'variants';
 
 export interface Parts extends Record<RowPart, RowResults> {
   readonly production: ProductionResults;
-  readonly operations: OperationResults;
-  readonly 'hard-cases': Omit<OperationResults, 'valueBytes'>;
-  readonly deletion: ServerResults<DeletionDelays>;
+  readonly 'hard-cases': OperationResults;
   readonly disk: ServerResults<DiskUse>;
-  readonly 'big-member': Pick<ServerResults<BigMember>, 'run' | 'runs' | 'outcomes'> & BigMemberData;
 }
 
 /** The parts that have been measured. */
@@ -84,17 +75,6 @@ export type Comparison = Partial<Parts>;
 
 /** Such a row measures latency. Its throughput says nothing, and most of its CPU time does not depend on the requests. */
 export const hasFixedRate = ({ name }: RowOutcomes): boolean => ['watch', 'go-fan-out', 'gap'].includes(name);
-
-export interface Scaling {
-  readonly run: Run;
-  /** The smaller size. */
-  readonly keys: number;
-  readonly members: number;
-  readonly isEncrypted: boolean;
-  /** Their outcomes are named `small` and `large`. */
-  readonly operations: readonly OperationResult[];
-  readonly heap: { readonly keys: number; readonly heapMiB: number; readonly operations: readonly OperationResult[] };
-}
 
 /** Returns the figures of one outcome, or undefined if it failed or is missing. */
 export function figuresOf<T extends object>(outcomes: Record<string, T | Failure>, name: string): T | undefined {

@@ -2,28 +2,10 @@
 // the report prints.
 
 import { DEFAULT_KEYS } from '../operations/operation.js';
-import { count, machine, measuredWith, runsOf } from './conditions.js';
-import { GROWTH_MAX, SCALING_FACTOR } from './growth.js';
+import { count, measuredWith, runsOf } from './conditions.js';
 import { headlines, overview } from './overview.js';
-import {
-  type Comparison,
-  hasFixedRate,
-  type Parts,
-  type RowOutcomes,
-  type RowResults,
-  type Scaling,
-} from './results.js';
-import {
-  bigMemberTable,
-  boundsList,
-  coresTable,
-  costTable,
-  deletionTable,
-  diskTable,
-  ratioTable,
-  rowsTable,
-  scalingTable,
-} from './tables.js';
+import { type Comparison, hasFixedRate, type Parts, type RowOutcomes, type RowResults } from './results.js';
+import { boundsList, coresTable, diskTable, ratioTable, rowsTable } from './tables.js';
 
 export type Sections = Readonly<Record<string, string>>;
 
@@ -38,30 +20,21 @@ const mainSection = (part: RowResults): string =>
 const productionSection = (part: Parts['production']): string =>
   `The client is ${part.client}, with ${count(part.connections)} connections.\n${rowsSection(part)}`;
 
-const operationsSection = (part: Parts['operations']): string =>
-  `${runsOf(part)} with ${count(part.keys)} keys. Values have ${count(part.valueBytes)} B, and 256 B for the deletion.\n\n${costTable(part.operations)}`;
-
 function hardCasesSection(part: Parts['hard-cases']): string {
   const scale = part.keys === DEFAULT_KEYS ? '' : `, at ${part.keys / DEFAULT_KEYS} times the stated sizes`;
   return `${runsOf(part)}${scale}. Cells show Hexkeep / etcd.\n\n${ratioTable(part.operations)}`;
 }
 
-const keysSection = (part: { readonly runs: number; readonly keys: number }, table: string, more = ''): string =>
-  `${runsOf(part)} with ${count(part.keys)} keys${more}.\n\n${table}`;
+const diskSection = (part: Parts['disk']): string =>
+  `${runsOf(part)} with ${count(part.keys)} keys.\n\n${diskTable(part.outcomes)}`;
 
 const DETAILS: { readonly [P in keyof Parts]: (part: Parts[P]) => string } = {
   small: mainSection,
-  large: mainSection,
-  kubernetes: mainSection,
   failover: ({ rows }) => rowsTable(rows),
   production: productionSection,
   variants: rowsSection,
-  more: rowsSection,
-  operations: operationsSection,
   'hard-cases': hardCasesSection,
-  deletion: (part) => keysSection(part, deletionTable(part.outcomes)),
-  disk: (part) => keysSection(part, diskTable(part.outcomes)),
-  'big-member': (part) => keysSection(part, bigMemberTable(part.outcomes), ` and ${part.minutes} min of updates`),
+  disk: diskSection,
 };
 
 /** All figures of each part, below its own conditions. */
@@ -77,23 +50,6 @@ export const comparisonSections = (comparison: Comparison): Sections => ({
 });
 
 export const readmeSections = (comparison: Comparison): Sections => ({ performance: headlines(comparison) });
-
-export function scalingSections({ run, keys, members, isEncrypted, operations, heap }: Scaling): Sections {
-  const cluster = `${members === 1 ? 'one member' : `${members} members`}${isEncrypted ? ' with encryption at rest' : ''}`;
-  const sections: Record<string, string> = {};
-  if (operations.length > 0)
-    sections['scaling'] = [
-      `Measured ${machine(run)}, on ${cluster}. Values have 256 B. Cells show ${count(keys)} / ${count(keys * SCALING_FACTOR)} keys.\n` +
-        `The limit is ${GROWTH_MAX} times the CPU time.`,
-      scalingTable(operations),
-    ].join('\n\n');
-  if (heap.operations.length > 0)
-    sections['heap'] = [
-      `${count(heap.keys)} keys on ${cluster}, with the heap limited to ${heap.heapMiB} MiB:`,
-      costTable(heap.operations),
-    ].join('\n\n');
-  return sections;
-}
 
 /** Replaces the text between `<!-- begin NAME -->` and `<!-- end NAME -->`. Throws if the page lacks a marker. */
 export function withSections(page: string, sections: Sections): string {

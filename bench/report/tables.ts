@@ -1,15 +1,11 @@
 // Formats results as Markdown tables.
 
-import { BLOCK_MS_MIN, type Cost } from '../measure/cost.js';
 import { OTHER_CORES_MAX } from '../measure/measure.js';
 import type { Spread } from '../measure/medians.js';
 import { formatNumber, type Measurement, OURS, PEER } from '../measure/result-table.js';
 import type { OperationResult } from '../operations/measure-operations.js';
 import { type Failure, isFailure } from '../operations/run-scenario.js';
-import type { BigMember } from '../parts/big-member.js';
 import type { DiskUse } from '../parts/disk-use.js';
-import type { DeletionDelays } from '../parts/mass-deletion.js';
-import { growthOf } from './growth.js';
 import { figuresOf, type RowOutcomes } from './results.js';
 
 const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
@@ -46,7 +42,6 @@ export const times = (ratio: number): string =>
   Number.isFinite(ratio) ? `${ratio.toFixed(ratio < 10 ? 2 : 1)}×` : '–';
 export const seconds = (value: number): string => (value < 0.1 ? value.toFixed(3) : formatNumber(value));
 export const megabytes = (bytes: number): string => Math.round(bytes / 1e6).toLocaleString('en-US');
-const blockMs = (ms: number): string => (ms < BLOCK_MS_MIN ? `<${BLOCK_MS_MIN}` : ms.toLocaleString('en-US'));
 
 /** Returns a function that formats one figure, followed by the range of its runs. */
 export const figure =
@@ -59,9 +54,6 @@ export const figure =
   };
 
 const cpu = figure('cpuSeconds', seconds);
-const wall = figure('wallSeconds', seconds);
-const peak = figure('peakBytes', megabytes);
-const block = figure('blockMs', blockMs);
 
 export const noise = ({ otherCores }: Measurement): string => (otherCores > OTHER_CORES_MAX ? ' (noisy)' : '');
 const throughput = (m: Measurement): string => `${figure('perSecond')(m)}${noise(m)}`;
@@ -108,33 +100,12 @@ export const rowsTable = (rows: readonly RowOutcomes[]): string =>
     ['server CPU µs/request', figure('cpuUs')],
   ]);
 
-export const deletionTable = (outcomes: Record<string, DeletionDelays | Failure>): string =>
-  serversTable<DeletionDelays>(outcomes, [
-    ['deletion ms', figure('deleteMs')],
-    ['compaction ms', figure('compactMs')],
-    ['longest put outside ms', figure('otherMs')],
-    ['longest put inside ms', figure('insideMs')],
-  ]);
-
 export const diskTable = (outcomes: Record<string, DiskUse | Failure>): string =>
   serversTable<DiskUse>(outcomes, [
     ['data MB', figure('liveBytes', megabytes)],
     ['after the fill MB', figure('filledBytes', megabytes)],
     ['after the updates MB', figure('updatedBytes', megabytes)],
     ['whole directory MB', figure('totalBytes', megabytes)],
-  ]);
-
-export const bigMemberTable = (outcomes: Record<string, BigMember | Failure>): string =>
-  serversTable<BigMember>(outcomes, [
-    ['data MB', figure('liveBytes', megabytes)],
-    ['updates MB', figure('updatedBytes', megabytes)],
-    ['disk MB', figure('diskBytes', megabytes)],
-    ['peak disk MB', figure('peakDiskBytes', megabytes)],
-    ['peak anonymous memory MB', figure('anonymousBytes', megabytes)],
-    ['start s', figure('startSeconds')],
-    ['after kill -9 s', figure('crashStartSeconds')],
-    ['fill s', figure('fillSeconds')],
-    ['first count s', figure('countSeconds', seconds)],
   ]);
 
 const LARGE_SERVER_CORES = 8;
@@ -174,25 +145,6 @@ export const boundsList = (rows: readonly RowOutcomes[]): string =>
       return `- ${title}: ${ours}/s for Hexkeep, and ${etcd}/s for etcd`;
     })
     .join('\n');
-
-/** Operations at two sizes; each cell has the figure for the smaller size and then for the larger. */
-export function scalingTable(results: readonly OperationResult[]): string {
-  const lines = results.map((result) => {
-    const pair = pairOf(figuresOf(result.outcomes, 'small'), figuresOf(result.outcomes, 'large'));
-    const { ratio = Number.NaN, isMet } = growthOf(result);
-    return [result.title, pair(cpu), times(ratio), pair(wall), pair(peak), pair(block), isMet ? 'met' : '**missed**'];
-  });
-  const headings = ['operation', 'CPU s:', 'growth:', 'wall s:', 'peak RSS MB:', 'longest block ms:', 'limit'];
-  return withFailures(table(headings, lines), results);
-}
-
-export const costTable = (results: readonly OperationResult[]): string =>
-  longTable<Cost>('operation', results, [
-    ['CPU s', cpu],
-    ['wall s', wall],
-    ['peak RSS MB', peak],
-    ['longest block ms', block],
-  ]);
 
 /** One line for each operation and build of Hexkeep, with etcd's figures beside its own. */
 export function ratioTable(results: readonly OperationResult[]): string {

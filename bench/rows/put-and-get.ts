@@ -44,7 +44,6 @@ const rowsOf = (name: string, title: string, workload: Workload, fill = fillKeys
 const smallPuts: Workload = (anyKey) => puts(BENCH_KEYS, anyKey, VALUE_BYTES);
 const largePuts: Workload = (anyKey) => puts(BENCH_KEYS, anyKey, LARGE_VALUE_BYTES);
 
-export const putSmall = (context: RowContext, callers: number): Promise<Sample> => run(context, callers, smallPuts);
 export const putLarge = (context: RowContext): Promise<Sample> => run(context, 64, largePuts);
 
 /** Compacts the history up to the current revision. The server removes it after it has responded. */

@@ -1,6 +1,6 @@
 // Command-line options of `npm run bench -- scale-out`.
 
-import { InvalidArgumentError, Option } from 'commander';
+import { InvalidArgumentError } from 'commander';
 import { benchmark } from '../benchmarks.js';
 import { counts, positive, serverIn, someOf, whole } from '../options.js';
 import { outOption } from '../report/publish.js';
@@ -47,7 +47,7 @@ Example:
   npm run bench -- scale-out --parts emulated --members 3 --rows put,get --against ../previous`;
 
 export function parseOptions(argv: readonly string[]): Options {
-  const { turns, ...options } = benchmark('scale-out')
+  return benchmark('scale-out')
     .option('--parts <names>', 'separated by commas', someOf(PARTS), [...PARTS])
     .option('--rows <names>', `workloads: ${ROW_NAMES.join(', ')}`, someOf(ROW_NAMES))
     .option('--members <counts>', 'cluster sizes, separated by commas', counts)
@@ -64,7 +64,6 @@ export function parseOptions(argv: readonly string[]): Options {
     .option('--settle <seconds>', 'real time under load before each run', positive, 0.7)
     .option('--seconds <n>', 'real length of a run', positive, 3)
     .option('--runs <n>', 'runs of each row, of which the tables have the median', whole, 5)
-    .addOption(new Option('--turns <n>', 'the same as --runs').argParser(whole))
     .option('--attempts <n>', 'how often to try a run for which the machine is too busy', whole, 3)
     .option('--no-peer', 'leave out etcd')
     .option('--against <folder>', 'also measure the server and the library that are built in this folder', serverIn)
@@ -73,6 +72,5 @@ export function parseOptions(argv: readonly string[]): Options {
     .option('--render', 'with --out: measure nothing, and use the results that are in the folder', false)
     .addHelpText('after', HELP)
     .parse(argv, { from: 'user' })
-    .opts<Options & { turns?: number }>();
-  return { ...options, runs: turns ?? options.runs };
+    .opts<Options>();
 }

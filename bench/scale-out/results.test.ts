@@ -61,7 +61,14 @@ describe('a run', () => {
 
 describe('results', () => {
   const point = (row: Point['row'], members: number, ...values: number[]): Point => ({
-    ...{ part: 'emulated', server: 'hexkeep', row, members, method: '', run: { date: '', cores: 2, node: '' } },
+    ...{
+      part: 'emulated',
+      server: 'hexkeep',
+      row,
+      members,
+      method: '',
+      run: { date: '', cores: 2, node: '', build: '' },
+    },
     ...summarize(values.map((value) => ({ value }))),
   });
 
@@ -116,8 +123,8 @@ describe('results', () => {
   });
 });
 
-it('accepts the flags of bench:scale', () => {
+it('accepts the flags that size a run', () => {
   const flags =
-    '--members 3,9 --partitions 24 --share 12 --callers 64 --rate 9 --warm-up 5 --settle 4 --turns 6 --no-peer';
+    '--members 3,9 --partitions 24 --share 12 --callers 64 --rate 9 --warm-up 5 --settle 4 --runs 6 --no-peer';
   expect(parseOptions(flags.split(' '))).toMatchObject({ members: [3, 9], partitions: 24, runs: 6, peer: false });
 });

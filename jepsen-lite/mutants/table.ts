@@ -6,7 +6,7 @@ import { projectFolder } from '../real/project.js';
 import { MUTANTS } from './list/index.js';
 import { KEPT, type MutantResult } from './run.js';
 
-export const TABLE_FILE = 'docs/mutants.md';
+export const TABLE_FILE = 'jepsen-lite/mutants.md';
 
 const ABOUT = `# Planted bugs
 

@@ -50,7 +50,7 @@ export interface Hint {
 }
 
 export interface Mutant {
-  /** The bug's name on the command line and in docs/mutants.md. */
+  /** The bug's name on the command line and in jepsen-lite/mutants.md. */
   readonly name: string;
   readonly layer: Layer;
   /** One sentence that describes the bug and its possible effect. */

@@ -5,11 +5,11 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { latenciesOf, RegionalCluster, ROUND_TRIP_MS } from '../../bench/clusters/regions.js';
 import { median } from '../../bench/measure/latencies.js';
 import { op } from '../../src/client/index.js';
 import { run } from '../kvctl/run.js';
 import { sleep } from '../support/harness/wait.js';
+import { latenciesOf, RegionalCluster, ROUND_TRIP_MS } from './regional-cluster.js';
 
 const VIENNA = 'cells/vienna/';
 /** Random, so that compression leaves them as they are. */
@@ -58,7 +58,7 @@ it('serves keep-alives and bounded-staleness reads without a round trip to anoth
   const { id } = await client.lease.grant(60, { home: VIENNA });
   const renewals = await latenciesOf(100, 10, () => client.lease.keepAliveOnce(id));
   const reads = await latenciesOf(200, 10, () => client.kv.get(`${VIENNA}earlier`, { maxStalenessMs: 1_000 }));
-  // A request that waits for another region takes at least a whole round trip. The benchmark reports the latencies.
+  // A request that waits for another region takes at least a whole round trip.
   expect(median(renewals)).toBeLessThan(ROUND_TRIP_MS / 2);
   expect(median(reads)).toBeLessThan(ROUND_TRIP_MS / 2);
 });

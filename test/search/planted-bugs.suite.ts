@@ -1,4 +1,4 @@
-// The simulation must find every planted bug (docs/mutants.md).
+// The simulation must find every planted bug (jepsen-lite/mutants.md).
 
 import { expect, it } from 'vitest';
 import { MUTANTS } from '../../jepsen-lite/mutants/list/index.js';

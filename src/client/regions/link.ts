@@ -40,7 +40,7 @@ export class RegionLink implements Disposable {
   readonly #local: Connection;
   readonly #options: LinkOptions;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(layout: RegionalOptions, connectionOf: (region: string) => Connection, options: LinkOptions) {
     checkOptions(options, linkOptions);
     const { signal } = this.#closing;

@@ -23,7 +23,7 @@ export class Region extends Keys {
   readonly lease: Leases;
   readonly #failover: { readonly hasFailedOver: boolean; readonly standbyProblem?: Error | undefined };
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(name: string, connection: Connection, failover: { readonly hasFailedOver: boolean }) {
     super(connection);
     this.name = name;

@@ -3,9 +3,9 @@
 
 import { ConnectProxies } from '../../jepsen-lite/real/network/connect-proxies.js';
 import { Client } from '../../src/client/index.js';
-import { Cluster, type ClusterOptions } from '../../test/support/harness/cluster.js';
-import type { Member } from '../../test/support/harness/member.js';
-import { sleep } from '../../test/support/harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { sleep } from '../support/harness/wait.js';
 
 export const ROUND_TRIP_MS = 80;
 /** The region of each member. */
@@ -22,8 +22,8 @@ export class RegionalCluster implements AsyncDisposable {
     this.#proxies = new ConnectProxies((address) => cluster.members.find(isAt(address))?.name);
   }
 
-  static async start(options: Pick<ClusterOptions, 'kvd'> = {}): Promise<RegionalCluster> {
-    const started = new RegionalCluster(await Cluster.create({ ...options, kind: 'hexkeep', size: REGIONS.length }));
+  static async start(): Promise<RegionalCluster> {
+    const started = new RegionalCluster(await Cluster.create({ kind: 'hexkeep', size: REGIONS.length }));
     try {
       await started.#start();
       return started;

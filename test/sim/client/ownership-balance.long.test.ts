@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { seeds } from '../../test/support/seeds.js';
+import { seeds } from '../../support/seeds.js';
 import { afterJump, BOUND, coldStart, deploy, movingPeak, type Setup } from './ownership-scenarios.js';
 
 /** The hottest cell alone exceeds the bound. */

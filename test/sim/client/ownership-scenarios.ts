@@ -51,11 +51,10 @@ export interface Period {
   readonly settledMs: number;
   /** As a fraction of the cells. */
   readonly movesPerMinute: number;
-  readonly reportedBytesPerSecond: number;
 }
 
 function observe(model: GroupModel, { cells }: Setup, ms: number): Period {
-  const { nowMs: beganMs, moves, reportedBytes } = model;
+  const { nowMs: beganMs, moves } = model;
   const worst = { shared: 0, alone: 0, settledMs: 0 };
   model.run(ms, () => {
     const { shared, alone } = model.balance(BOUND);
@@ -64,7 +63,7 @@ function observe(model: GroupModel, { cells }: Setup, ms: number): Period {
     if (Math.max(shared, alone) > BOUND) worst.settledMs = model.nowMs - beganMs;
   });
   const movesPerMinute = (model.moves - moves) / cells / (ms / MINUTE_MS);
-  return { ...worst, movesPerMinute, reportedBytesPerSecond: (1_000 * (model.reportedBytes - reportedBytes)) / ms };
+  return { ...worst, movesPerMinute };
 }
 
 /** The load is steady for `steadyMs`, shifts evenly to another peak within `shiftMs`, and then jumps to a third. */

@@ -1,13 +1,13 @@
 // A deterministic model of an ownership group. It runs the library's planner and load measurement on keys in memory, with
 // a simulated clock and random requests. Writes and handovers take no time.
 
-import { SimRandom } from '../../jepsen-lite/runtime/random.js';
-import type { KeyValue } from '../../proto/gen/kv.js';
-import { Layout, workerIdOf } from '../../src/client/recipes/ownership/layout.js';
-import { LoadSampler, Meter } from '../../src/client/recipes/ownership/meter.js';
-import { Planner } from '../../src/client/recipes/ownership/planner.js';
-import { encodeLoads, encodeWorker, type Offer, type Phase } from '../../src/client/recipes/ownership/records.js';
-import type { CacheChange } from '../../src/client/watch/near-cache.js';
+import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import { Layout, workerIdOf } from '../../../src/client/recipes/ownership/layout.js';
+import { LoadSampler, Meter } from '../../../src/client/recipes/ownership/meter.js';
+import { Planner } from '../../../src/client/recipes/ownership/planner.js';
+import { encodeLoads, encodeWorker, type Offer, type Phase } from '../../../src/client/recipes/ownership/records.js';
+import type { CacheChange } from '../../../src/client/watch/near-cache.js';
 
 export const STEP_MS = 1_000;
 /** The default of `loadEveryMs`. */
@@ -30,7 +30,6 @@ export class GroupModel {
   /** How often a cell went to a worker whose name differs from that of its last one. */
   moves = 0;
   /** The bytes of all load reports. */
-  reportedBytes = 0;
   demand: Demand;
   /** Oldest first. */
   readonly workers: ModelWorker[] = [];
@@ -154,7 +153,6 @@ export class GroupModel {
     const report = this.nowMs % LOAD_EVERY_MS === 0 ? worker.sampler.sample(worker.meters, this.nowMs) : undefined;
     if (report === undefined) return;
     const value = encodeLoads(report);
-    this.reportedBytes += value.length;
     this.#store([this.#put(this.#layout.loads(workerIdOf(worker.lease)), value, worker.lease)]);
     worker.sampler.stored(report);
   }
