@@ -83,7 +83,7 @@ function top(map: ReadonlyMap<string, number>, count: number, total: number): st
 }
 
 /** The files that record metrics, request timing and usage. */
-const OBSERVING = /observability\/|multiraft\/timing\/|call-record|recorded-stream|request-observer|prom-client/;
+const OBSERVING = /observability\/|multiraft\/timing\/|call-record|recorded-stream|request-observer|@prometheus-io/;
 
 function observingShare(byFile: ReadonlyMap<string, number>, total: number): string {
   const us = [...byFile].reduce((sum, [file, one]) => (OBSERVING.test(file) ? sum + one : sum), 0);

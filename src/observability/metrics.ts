@@ -1,7 +1,7 @@
 // A node's metrics. They have etcd's names where the meaning is the same, and `hexkeep_*` names otherwise. Values that
 // are always available are read at scrape time, so they cost nothing on the request path.
 
-import { Registry } from 'prom-client';
+import { Registry } from '@prometheus-io/client';
 import { AlarmType } from '../../proto/gen/rpc.js';
 import type { BackupStats } from '../backup/continuous/settings.js';
 import type { KeysInUse } from '../disk/encryption/open-disk.js';

@@ -1,6 +1,6 @@
 // Process metrics: memory, CPU, garbage collection and event-loop delay.
 
-import { Counter, collectDefaultMetrics, type Registry } from 'prom-client';
+import { Counter, collectDefaultMetrics, type Registry } from '@prometheus-io/client';
 import { BUCKETS, Distribution } from './metrics/distribution.js';
 import type { LateHeartbeats } from './metrics/late-heartbeats.js';
 import type { Sources } from './sources.js';
@@ -14,16 +14,24 @@ export interface TickTimes {
 }
 
 /**
- * The metrics library's event-loop statistics are disabled. They need a timer that by default fires 100 times a second,
+ * The metrics library's event-loop statistics are disabled. They need timers that by default fire 110 times a second,
  * which costs more than everything else an idle node does. The delay of Raft ticks gives the same information.
  */
-const LAG_STATISTICS = ['min', 'max', 'mean', 'stddev', 'p50', 'p90', 'p99'];
+const EVENT_LOOP_STATISTICS = [
+  ...['min', 'max', 'mean', 'stddev', 'p50', 'p90', 'p99'].map((name) => `nodejs_eventloop_lag_${name}_seconds`),
+  'nodejs_eventloop_utilization_summary',
+  'nodejs_eventloop_utilization_histogram',
+];
 const NEVER_MS = 2 ** 31 - 1;
 
 export function addProcessMetrics(registry: Registry): void {
   preventLateDeoptimization();
-  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: NEVER_MS });
-  for (const name of LAG_STATISTICS) registry.removeSingleMetric(`nodejs_eventloop_lag_${name}_seconds`);
+  collectDefaultMetrics({
+    register: registry,
+    eventLoopMonitoringPrecision: NEVER_MS,
+    eventLoopUtilizationTimeout: NEVER_MS,
+  });
+  for (const name of EVENT_LOOP_STATISTICS) registry.removeSingleMetric(name);
 }
 
 /**

@@ -1,6 +1,6 @@
 // Metrics whose values are read at scrape time and cost nothing in between.
 
-import type { Metric, Registry } from 'prom-client';
+import type { Metric, Registry } from '@prometheus-io/client';
 import type { Distribution } from './metrics/distribution.js';
 import { LABELS, type LabelName } from './metrics/labels.js';
 

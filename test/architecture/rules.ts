@@ -92,7 +92,7 @@ const LAYER_MODULES: Readonly<Record<string, ReadonlySet<string>>> = {
   ]),
   [X509]: new Set(['node:crypto', 'node:fs', 'node:net', 'node:path', 'node:tls']),
   server: new Set(['protobufjs', 'protobufjs/ext/descriptor.js']),
-  observability: new Set(['prom-client']),
+  observability: new Set(['@prometheus-io/client']),
 };
 
 /** src/timer.ts creates the timers of the layers in WITH_EFFECTS. No other layer may import it. */

@@ -7,7 +7,7 @@ import { ROOT } from '../support/harness/paths.js';
 const BUILT = pathToFileURL(join(ROOT, 'dist/src/observability/sources.js')).href;
 /** Runs in a fresh process, because in the test process some `value` property has already been reassigned. */
 const PROGRAM = `
-  import { Registry } from 'prom-client';
+  import { Registry } from '@prometheus-io/client';
   import { Sources } from '${BUILT}';
   const sum = (items) => { let all = 0; for (const item of items) all += item; return all; };
   const sources = new Sources(new Registry());

@@ -1,6 +1,6 @@
 // The metrics of a member with every optional feature enabled, and those of `kvctl recipe export`.
 
-import { Registry } from 'prom-client';
+import { Registry } from '@prometheus-io/client';
 import { addRecipeMetrics } from '../../cli/kvctl/commands/recipes/metrics.js';
 import { Survey } from '../../cli/kvctl/commands/recipes/survey.js';
 import { BackupStats } from '../../src/backup/continuous/settings.js';

@@ -7,13 +7,13 @@ import { ROOT } from '../support/harness/paths.js';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8').replace(/\s+/g, ' ');
 
-const [, REQUIRED] = /^>=(\d+)\.0\.0$/.exec(JSON.parse(read('package.json')).engines.node) ?? [];
+const [, REQUIRED, MAJOR] = /^>=((\d+)\.\d+)\.0$/.exec(JSON.parse(read('package.json')).engines.node) ?? [];
 
 it.each(['README.md', 'docs/guide/getting-started.md', 'docs/reference/tools.md'])('%s names the release', (page) => {
   expect(read(page)).toContain(`Node.js ${REQUIRED} or later`);
 });
 
-it.each(readdirSync(join(ROOT, '.github', 'workflows')))('the workflow %s uses that release', (file) => {
+it.each(readdirSync(join(ROOT, '.github', 'workflows')))('the workflow %s uses that major release', (file) => {
   const versions = read(`.github/workflows/${file}`).matchAll(/node(?::|-version: )(\d+)/g);
-  expect(new Set(versions.map(([, version]) => version))).toEqual(new Set([REQUIRED]));
+  expect(new Set(versions.map(([, version]) => version))).toEqual(new Set([MAJOR]));
 });

@@ -35,7 +35,7 @@ function admits(range: string, version: string): boolean {
 describe('the run-time dependencies', () => {
   // Yarn refuses to install a package that declares another version.
   it.each<string>(engines.node.match(/[\d.]+/g))('all support Node.js %s', (version) => {
-    expect(admits('^24.11.0 || >=26.1.0', version)).toBe(false);
+    expect(admits('^24.11.0 || >=26.99.0', version)).toBe(false);
     const refusing = Object.entries(lock).filter(
       ([, { dev, engines }]) => dev !== true && !admits(engines?.node ?? '*', version),
     );

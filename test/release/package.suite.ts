@@ -161,7 +161,7 @@ describe('the package', () => {
 
   it('builds on the oldest Node.js that it supports, and issues certificates there after Yarn has installed it', async () => {
     const [oldest] = /[\d.]+/.exec(JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).engines.node) ?? [];
-    const tools = [`node@${oldest}`, 'yarn@1'].map((name) => `--package=${name}`);
+    const tools = [`node-linux-${process.arch}@${oldest}`, 'yarn@1'].map((name) => `--package=${name}`);
     const registry = (await output(folder, 'npm', 'config', 'get', 'registry')).trim();
     const checkout = await newRepository('oldest');
     const project = join(folder, 'yarn');

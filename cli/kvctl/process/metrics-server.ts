@@ -1,7 +1,7 @@
 // The /metrics endpoint of a long-running command.
 
 import { createServer, type RequestListener } from 'node:http';
-import type { Registry } from 'prom-client';
+import type { Registry } from '@prometheus-io/client';
 import { listenOnTcp } from '../../../src/net/tcp-listen.js';
 import { errorText } from '../connection/rpc-error.js';
 import { refuse } from '../exit.js';

@@ -3,7 +3,7 @@
 //
 // The checksum is seeded with the file's name and the block's number, so a block is valid only in its own place.
 
-import { crc32 } from '@node-rs/crc32';
+import { crc32 } from '../../checksum.js';
 import { CorruptionError, DAMAGE_REMEDY, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { BlockPlace, BlockRun, StoreFiles } from '../../runtime/ports.js';

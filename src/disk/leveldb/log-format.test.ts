@@ -1,7 +1,7 @@
 // Tries every position of a record's end around the end of a sector, where random tests seldom put it.
 
-import { crc32c } from '@node-rs/crc32';
 import { expect, it } from 'vitest';
+import { crc32c } from '../../checksum.js';
 import { encodeRecord, masked, readRecords } from './log-format.js';
 import { records } from './manifest.js';
 

@@ -2,7 +2,7 @@
 // corruption.
 // Format: LevelDB's doc/log_format.md. A record is a batch and begins with [sequence number u64][operations u32].
 
-import { crc32c } from '@node-rs/crc32';
+import { crc32c } from '../../checksum.js';
 
 const BLOCK_BYTES = 32_768;
 const HEADER_BYTES = 7;

@@ -8,8 +8,8 @@ import { appendFileSync, linkSync, mkdtempSync, readdirSync, readFileSync, rmdir
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isMainThread } from 'node:worker_threads';
-import { crc32c } from '@node-rs/crc32';
 import { ClassicLevel } from 'classic-level';
+import { crc32c } from '../../checksum.js';
 import { processWide } from '../../runtime/process-wide.js';
 import { type LevelTable, tablesIn } from './defragment.js';
 import { masked } from './log-format.js';

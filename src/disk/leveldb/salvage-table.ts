@@ -1,6 +1,6 @@
 // Reads what is intact in a damaged LevelDB table, and says which keys the rest may have had.
 
-import { crc32c } from '@node-rs/crc32';
+import { crc32c } from '../../checksum.js';
 import { CorruptionError } from '../../errors.js';
 import type { LostRecords } from '../../runtime/ports.js';
 import { masked } from './log-format.js';

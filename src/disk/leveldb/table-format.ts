@@ -4,8 +4,8 @@
 import { close, fstat, openSync, read } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { crc32c } from '@node-rs/crc32';
 import { uncompressSync } from 'snappy';
+import { crc32c } from '../../checksum.js';
 import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
 import { noteReadError } from '../os/unreadable-files.js';
 import { masked } from './log-format.js';

@@ -1,4 +1,4 @@
-import { Registry } from 'prom-client';
+import { Registry } from '@prometheus-io/client';
 import { expect, it } from 'vitest';
 import { FakeCluster } from '../../../test/support/fakes/group.js';
 import { testJobs } from '../../../test/support/fakes/jobs.js';

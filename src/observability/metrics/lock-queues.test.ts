@@ -1,4 +1,4 @@
-import { Registry } from 'prom-client';
+import { Registry } from '@prometheus-io/client';
 import { beforeEach, expect, it } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { limits } from '../../limits.js';

@@ -1,7 +1,8 @@
 // Earlier releases and other commits, built from the repository's history.
 
 import { execFile, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Client } from '../../../src/client/index.js';
@@ -18,6 +19,8 @@ export const RELEASE_0_4 = '005e41fd';
 export const RELEASE_0_5 = '07d16ae0';
 export const RELEASE_0_6 = '812793d8';
 
+const BUILD_PARTS = ['package.json', 'node_modules', 'dist'];
+
 const run = promisify(execFile);
 
 /** Whether the repository contains `commit`. False in a shallow clone. */
@@ -31,33 +34,39 @@ export async function compile(source: string, folder: string): Promise<void> {
   await run(join(ROOT, 'node_modules', '.bin', 'tsc'), args, { cwd: source });
 }
 
-/** Builds `commit` in the empty directory `folder`, with this checkout's dependencies. */
+/** Builds `commit` in the empty directory `folder`, and installs the run-time dependencies of its own lock file. */
 async function buildRelease(commit: string, folder: string): Promise<void> {
   const archive = join(folder, 'source.tar');
   await run('git', ['-C', ROOT, 'archive', `--output=${archive}`, commit]);
   await run('tar', ['-x', '-f', archive, '-C', folder]);
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   await compile(folder, folder);
+  const install = ['ci', '--omit=dev', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
+  await run('npm', [...install, '--prefix', folder], { cwd: folder });
 }
 
-/** Builds in this folder use the checkout's dependencies, because it is inside the checkout. */
+/** Builds in this folder use the checkout's development dependencies, because it is inside the checkout. */
 export const BUILDS_FOLDER = join(ROOT, '.verify', 'builds');
 
-/** Resolves to a folder with the `dist` and `package.json` of `commit`, which is built once and then reused. */
+/**
+ * Resolves to a folder with the `dist`, `package.json` and `node_modules` of `commit`, which is built once and then
+ * reused. The first call needs npm's registry or cache.
+ */
 export async function cachedBuild(commit: string): Promise<string> {
   // A branch or tag can move, so the folder is named after the commit's hash.
   const { stdout: hash } = await run('git', ['-C', ROOT, 'rev-parse', '--verify', `${commit}^{commit}`]);
   const folder = join(BUILDS_FOLDER, hash.slice(0, 12));
-  if (existsSync(join(folder, 'dist'))) return folder;
+  const isBuilt = (name: string): boolean => existsSync(join(folder, name));
+  if (BUILD_PARTS.every(isBuilt)) return folder;
   mkdirSync(folder, { recursive: true });
   const source = mkdtempSync(join(folder, 'source-'));
   try {
     await buildRelease(hash.trim(), source);
-    // `dist` comes last, because it marks the build as complete.
-    for (const name of ['package.json', 'dist']) renameSync(join(source, name), join(folder, name));
-  } catch (error) {
-    // Another process may have finished the same build first.
-    if (!existsSync(join(folder, 'dist'))) throw error;
+    for (const name of BUILD_PARTS) {
+      await rename(join(source, name), join(folder, name)).catch((error: unknown) => {
+        // Another process may have finished the same build first.
+        if (!isBuilt(name)) throw error;
+      });
+    }
   } finally {
     rmSync(source, { recursive: true });
   }

@@ -28,7 +28,7 @@ interface Flags extends CopyFlags {
 }
 
 async function serveBackupMetrics(url: string, stats: BackupStats): Promise<MetricsServer> {
-  const { Registry } = await import('prom-client');
+  const { Registry } = await import('@prometheus-io/client');
   const { Sources } = await import('../../../../src/observability/sources.js');
   const { addBackupMetrics } = await import('../../../../src/observability/backup-metrics.js');
   const registry = new Registry();

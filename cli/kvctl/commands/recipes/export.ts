@@ -1,6 +1,6 @@
 // `recipe export`: serves the metrics of recipes until it is interrupted.
 
-import { Registry } from 'prom-client';
+import { Registry } from '@prometheus-io/client';
 import { Sources } from '../../../../src/observability/sources.js';
 import { isRefusal } from '../../connection/rpc-error.js';
 import { serveMetrics } from '../../process/metrics-server.js';

@@ -1,11 +1,11 @@
 // `snapshot status`: verifies a file written by `snapshot save` and summarises its contents.
 
-import { crc32c } from '@node-rs/crc32';
 import { BoltReader, type ReadableFile } from '../../../../src/backup/etcd/bolt-reader.js';
 import { EtcdSnapshot } from '../../../../src/backup/etcd/etcd-snapshot.js';
 import { LOCKOUT, locksOut } from '../../../../src/backup/etcd/export-losses.js';
 import { Bucket, decodeRevision } from '../../../../src/backup/etcd/schema.js';
 import { SnapshotReader } from '../../../../src/backup/snapshot-file.js';
+import { crc32c } from '../../../../src/checksum.js';
 import type { SnapshotSummary } from '../../output/printer.js';
 import type { Run } from '../../syntax/command-spec.js';
 import { warn } from '../../text.js';
