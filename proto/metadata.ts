@@ -33,7 +33,7 @@ export const INCARNATION = 'hexkeep-incarnation';
 
 /**
  * Sent by a client that uses a cluster and its standby. A detached copy refuses the request. With the value PAIR_EXISTS, so
- * does a cluster that began empty and has never had a standby. See docs/design/failover.md.
+ * does a cluster that began empty and has never had a standby. See docs/design/standby.md.
  */
 export const PAIR = 'hexkeep-pair';
 export const PAIR_EXPECTED = 'expected';

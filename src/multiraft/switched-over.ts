@@ -1,4 +1,4 @@
-// Tells whether state that was just read may be outdated by a standby that has taken over (docs/design/failover.md).
+// Tells whether state that was just read may be outdated by a standby that has taken over (docs/design/standby.md).
 
 import type { FailoverState } from '../../proto/gen/standby.js';
 import { isSwitchedOver } from '../mvcc/apply/corrupt-alarm.js';

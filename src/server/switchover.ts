@@ -1,4 +1,4 @@
-// What a cluster refuses once a standby has begun to take over from it (docs/design/failover.md). Its clients must not
+// What a cluster refuses once a standby has begun to take over from it (docs/design/standby.md). Its clients must not
 // renew a lease or read here, because the standby may already have expired that lease or changed that key.
 
 import { MAX_STALENESS_MS, PAIR } from '../../proto/metadata.js';

@@ -88,7 +88,10 @@ it('every page that the source refers to exists', () => {
 
 describe('rules', () => {
   const RULES = 'docs/design/rules.md';
-  const defined = [...read(RULES).matchAll(/^- \*\*([A-Z]\d+)\*\* /gm)].map(([, rule]) => rule as string);
+  const DEFINITION = /^- \*\*([A-Z]\d+)\*\* /gm;
+  const definedIn = (page: string): string[] => [...read(page).matchAll(DEFINITION)].map(([, rule]) => rule as string);
+  /** The page on standbys states its rules where it explains them. */
+  const defined = [RULES, 'docs/design/standby.md'].flatMap(definedIn);
 
   /** Some names look like rule numbers but are not: H3 map cells, and transaction anomalies such as G2. */
   const isOther = (path: string): boolean => path.startsWith('jepsen-lite/checkers/append');
@@ -101,7 +104,7 @@ describe('rules', () => {
 
   function citedIn([path, whole]: readonly [path: string, text: string]): string[] {
     if (isOther(path)) return [];
-    const text = whole.replace(OTHERS, '');
+    const text = whole.replace(OTHERS, '').replace(DEFINITION, '');
     const ranges = [...text.matchAll(RANGE)].flatMap(([, letter, first, last]) =>
       Array.from({ length: Number(last) - Number(first) + 1 }, (_, i) => `${letter}${Number(first) + i}`),
     );
@@ -117,7 +120,7 @@ describe('rules', () => {
   });
 
   it('are defined once, in the order of their letters', () => {
-    const letters = defined.map((rule) => rule.charAt(0));
+    const letters = definedIn(RULES).map((rule) => rule.charAt(0));
     expect([new Set(defined).size, letters]).toEqual([defined.length, letters.toSorted()]);
   });
 

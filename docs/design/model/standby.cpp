@@ -1,4 +1,4 @@
-// Checks section Y of docs/design/rules.md: a cluster with two partitions is demoted, copies batches with its source's
+// Checks rules Y of docs/design/standby.md: a cluster with two partitions is demoted, copies batches with its source's
 // revisions, and is promoted again (src/backup/standby/batch-log.ts and roles.ts, src/mvcc/apply/standby-commands.ts).
 #include <algorithm>
 

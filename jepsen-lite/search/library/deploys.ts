@@ -11,7 +11,7 @@ const TTL_SECONDS = 4;
 /** Time for a few round trips, and for the rounds in which moves finish. */
 const SLACK_MS = 1_500;
 const EXPIRY_MS = TTL_SECONDS * 1_000 + SLACK_MS;
-/** The bound of docs/reference/library-details.md, which is deliberately not computed from the library's constants. */
+/** The bound of docs/reference/ownership.md, which is deliberately not computed from the library's constants. */
 const unservedMsMax = (prepareMs: number): number => 10_000 + 2 * prepareMs + SLACK_MS;
 /** The bound does not hold if this many bad workers can be tried before a healthy one that has not prepared anything yet. */
 const BAD_IN_A_ROW = 3;

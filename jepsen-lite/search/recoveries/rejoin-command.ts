@@ -49,7 +49,7 @@ async function nameExistingFile(pair: Pair, source: readonly string[]): Promise<
   if ((await other.standbyStatus()).state !== 'following') return;
   const failure = await runRejoin(pair, { source, beforeStop: refuse, save: refuse }).then(() => '', String);
   const { state, problem } = await other.standbyStatus();
-  // docs/reference/recovery.md: an interrupted command may stop the cluster later.
+  // docs/reference/standby.md: an interrupted command may stop the cluster later.
   if (state === 'superseded' && pair.hasWaitingRejoin) return;
   scene.expect(state === 'following', `a rejoin has failed with "${failure}", and left a standby ${state}: ${problem}`);
 }
@@ -57,7 +57,7 @@ async function nameExistingFile(pair: Pair, source: readonly string[]): Promise<
 /** What the operator may try before the right command. */
 export async function makeMistakes(pair: Pair, source: readonly string[]): Promise<void> {
   const { operator, other } = pair;
-  // docs/reference/recovery.md: no check can decide between two serving clusters of one pair.
+  // docs/reference/standby.md: no check can decide between two serving clusters of one pair.
   const isRival = other.isWritable && other.standing === Standing.PAIRED;
   if (!isRival && operator.chance(other.isWritable ? 0.7 : 0.2)) await swapAddresses(pair);
   if (operator.chance(0.3)) await nameExistingFile(pair, source);

@@ -51,7 +51,7 @@ async function prepareRejoin(pair: Pair): Promise<Partial<RejoinOptions>> {
   const source = needsSource || scene.chance(0.3) ? active.urls : [];
   await makeMistakes(pair, source);
   pair.hasWaitingRejoin = false;
-  // docs/reference/recovery.md: nothing shows that a restored cluster is the one to keep.
+  // docs/reference/standby.md: nothing shows that a restored cluster is the one to keep.
   return { source, force: source.length > 0 && other.isWritable && !other.isDetached && !active.knowsUrlOf(other) };
 }
 

@@ -1,4 +1,4 @@
-// Commits a batch atomically in all partitions of a standby (rules Y1 to Y4 of docs/design/rules.md). The other
+// Commits a batch atomically in all partitions of a standby (rules Y1 to Y4 of docs/design/standby.md). The other
 // partitions stage their parts, the first partition's entry decides, and the others are then told to apply theirs.
 
 import type { RoutingTable } from '../../../proto/gen/routing.js';

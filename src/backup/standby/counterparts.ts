@@ -1,4 +1,4 @@
-// Exchanges roles with the other clusters of a failover (docs/design/failover.md). It belongs to one term of the first
+// Exchanges roles with the other clusters of a failover (docs/design/standby.md). It belongs to one term of the first
 // partition's leader.
 
 import type { DescribeResponse } from '../../../proto/gen/hexkeep.js';

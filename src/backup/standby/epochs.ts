@@ -1,4 +1,4 @@
-// What a cluster concludes from the role of another one (rules X of docs/design/rules.md).
+// What a cluster concludes from the role of another one (rules X of docs/design/standby.md).
 
 import { type DescribeResponse, Standing } from '../../../proto/gen/hexkeep.js';
 import { ClusterRole, Counterpart, FailoverState } from '../../../proto/gen/standby.js';

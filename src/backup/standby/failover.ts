@@ -1,4 +1,4 @@
-// Changes a cluster's role and epoch (docs/design/failover.md). It belongs to one term of the first partition's leader.
+// Changes a cluster's role and epoch (docs/design/standby.md). It belongs to one term of the first partition's leader.
 
 import { Counterpart, FailoverState } from '../../../proto/gen/standby.js';
 import { errors, messageOf } from '../../errors.js';

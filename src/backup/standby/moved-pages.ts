@@ -1,5 +1,5 @@
 // The pages of a key move in a standby. A page is a batch at a revision that the source has not used (rule Y4 of
-// docs/design/rules.md).
+// docs/design/standby.md).
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';

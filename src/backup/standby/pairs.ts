@@ -1,4 +1,4 @@
-// Which clusters belong to a pair (docs/design/failover.md). Volumes and snapshots carry a cluster's IDs to other places, so a
+// Which clusters belong to a pair (docs/design/standby.md). Volumes and snapshots carry a cluster's IDs to other places, so a
 // cluster also knows its counterparts by their advertised client URLs.
 
 import { type DescribeResponse, type DescribeResponseInit, Standing } from '../../../proto/gen/hexkeep.js';

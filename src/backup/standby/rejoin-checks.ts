@@ -1,5 +1,5 @@
 // Decides whether a cluster may give up its data for that of another one, before a rejoin changes anything (rule X9 of
-// docs/design/rules.md).
+// docs/design/standby.md).
 
 import type { LostRevisions, StandbyStatus } from '../../../proto/gen/standby.js';
 import { errors, type RpcError } from '../../errors.js';

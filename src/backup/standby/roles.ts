@@ -1,4 +1,4 @@
-// Changes whether a cluster serves or follows (rules Y5 and Y6 of docs/design/rules.md). One entry of the first partition
+// Changes whether a cluster serves or follows (rules Y5 and Y6 of docs/design/standby.md). One entry of the first partition
 // decides a change, and the other groups then log the same entry.
 
 import type { AbandonedRange } from '../../../proto/gen/snapshot.js';

@@ -1,4 +1,4 @@
-// What a promotion needs of the source besides its changes (docs/design/failover.md).
+// What a promotion needs of the source besides its changes (docs/design/standby.md).
 
 import type { RecordPage, RecordPosition } from '../../../proto/gen/changes.js';
 import type { DescribeResponse } from '../../../proto/gen/hexkeep.js';

@@ -1,4 +1,4 @@
-// A member's part in a standby cluster, and in the cluster that it follows (docs/design/failover.md). In any other cluster
+// A member's part in a standby cluster, and in the cluster that it follows (docs/design/standby.md). In any other cluster
 // it sets no timer and sends nothing.
 
 import { Standing } from '../../../proto/gen/hexkeep.js';

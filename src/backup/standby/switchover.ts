@@ -1,4 +1,4 @@
-// The standby's part in a switchover (docs/design/failover.md). The source's part is in failover.ts.
+// The standby's part in a switchover (docs/design/standby.md). The source's part is in failover.ts.
 
 import {
   type ExchangeRequestInit,

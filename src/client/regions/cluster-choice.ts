@@ -1,4 +1,4 @@
-// Decides from their Describe responses which of a region's two clusters a client uses (docs/design/failover.md).
+// Decides from their Describe responses which of a region's two clusters a client uses (docs/design/standby.md).
 
 import { type DescribeResponse, Standing } from '../../../proto/gen/hexkeep.js';
 import { isLaterHistory, isSameHistory, outranks } from '../../../proto/identity.js';

@@ -1,4 +1,4 @@
-// A partition's state in the commit of a standby's batches (rules Y1 to Y3 of docs/design/rules.md).
+// A partition's state in the commit of a standby's batches (rules Y1 to Y3 of docs/design/standby.md).
 
 import { StandbyStage } from '../../../proto/gen/standby_log.js';
 import { TxnName } from '../../../proto/gen/txn.js';

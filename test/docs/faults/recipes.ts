@@ -76,7 +76,7 @@ const COUNTERS: readonly Scenario[] = [
 ];
 
 const QUEUES: readonly Scenario[] = [
-  inRounds('docs/reference/library-details.md#work-under-your-own-session', {
+  inRounds('docs/reference/queues.md#work-under-your-own-session', {
     async check(round) {
       const sent = new Set(printed(round).map((line) => line.split(',')[0]));
       const left = jobsIn(await round.keys.queue.open('mails').counts());
