@@ -3,7 +3,6 @@
 
 import { isFailedRead } from './errors/failed-reads.js';
 import { Code, RpcError } from './errors/rpc-error.js';
-import { isError } from './value-kinds.js';
 
 export { clientErrors } from './errors/client.js';
 export { decodePeerError, peerErrorName } from './errors/compat/peer-names.js';
@@ -41,7 +40,7 @@ export interface ErrorStatus {
 }
 
 /** The message of any thrown value. */
-export const messageOf = (error: unknown): string => (isError(error) ? error.message : String(error));
+export const messageOf = (error: unknown): string => (Error.isError(error) ? error.message : String(error));
 
 /**
  * Converts any thrown value to the status for the response. Damaged or unreadable data of this member is Unavailable, so

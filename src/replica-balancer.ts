@@ -4,8 +4,6 @@
 // No request depends on a follower. A follower is first probed, while others serve the requests. Once it is in use, a
 // request that it fails or delays is sent to the leader too (a hedged request), and it must pass a probe again.
 
-import { getOrAdd } from './collections.js';
-
 /**
  * A follower is in use while its mean latency is at most twice the leader's. The allowed difference has these bounds, so
  * that it covers a round trip between zones but not one between regions.
@@ -99,7 +97,7 @@ export class ReplicaBalancer<Id> {
 
   /** Infinite for a follower that is not in use. */
   #loadOrProbe(id: Id, probe: (id: Id) => Promise<unknown>): number {
-    const follower = getOrAdd(this.#followers, id, newFollower);
+    const follower = this.#followers.getOrInsertComputed(id, newFollower);
     if (follower.meanMs !== undefined) return follower.requests.size;
     const sentMs = this.#clock.nowMs();
     if (sentMs >= follower.probeAtMs && this.#leaderMs !== undefined) {

@@ -1,9 +1,9 @@
 import { runInNewContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
-import { isBytes, isError, isErrorOf, isPromise } from './value-kinds.js';
+import { isBytes, isErrorOf, isPromise } from './value-kinds.js';
 
 const KINDS: Readonly<Record<string, (value: unknown) => boolean>> = {
-  error: isError,
+  error: Error.isError,
   'type error': (value) => isErrorOf(TypeError, value),
   promise: isPromise,
   bytes: isBytes,

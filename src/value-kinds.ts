@@ -1,14 +1,9 @@
 // Recognises built-in kinds of values without `instanceof`, which is false for a value from another realm. Jest runs a test
 // in a context of node:vm, so the errors, promises and buffers of Node's own modules come from another realm there.
 
-const ERROR_TAGS: readonly string[] = ['[object Error]', '[object DOMException]'];
-
-export const isError = (value: unknown): value is Error =>
-  value instanceof Error || ERROR_TAGS.includes(Object.prototype.toString.call(value));
-
 /** Whether the class of `value`, or one of its base classes, is the built-in class `kind` of any realm. */
 export function isErrorOf<E extends Error>(kind: new (...parameters: never[]) => E, value: unknown): value is E {
-  if (!isError(value)) return false;
+  if (!Error.isError(value)) return false;
   for (let at = Object.getPrototypeOf(value); at !== null; at = Object.getPrototypeOf(at))
     if (at.constructor?.name === kind.name) return true;
   return false;

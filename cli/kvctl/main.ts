@@ -93,7 +93,7 @@ function report(error: unknown, found: Found | undefined): number {
     // Commands that also exist in etcdctl use etcdctl's exit code for usage errors.
     return found?.group?.isLocal === true ? Exit.badArguments : Exit.error;
   }
-  writeError(`Error: ${fromUtf8(error instanceof Error ? error.message : String(error))}\n`);
+  writeError(`Error: ${fromUtf8(Error.isError(error) ? error.message : String(error))}\n`);
   return Exit.error;
 }
 

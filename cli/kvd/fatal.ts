@@ -35,8 +35,8 @@ const oneLine = (text: string): string => escapeControlCharacters(text.replace(/
  * ConfigError.
  */
 export function fatalLine(error: unknown, debug: boolean, hints: readonly string[] = []): string {
-  const message = oneLine(error instanceof Error ? error.message : String(error));
-  const trace = debug && error instanceof Error ? error.stack : undefined;
+  const message = oneLine(Error.isError(error) ? error.message : String(error));
+  const trace = debug && Error.isError(error) ? error.stack : undefined;
   const stack = trace === undefined ? '' : `${trace.split('\n').map(escapeControlCharacters).join('\n')}\n`;
   const known = error instanceof ConfigError || error instanceof CorruptionError || error instanceof RemovedError;
   if (error instanceof ConfigError && !(error instanceof LostProtectionError) && hints.length > 0)

@@ -1,7 +1,6 @@
 // Runs the checking mode on a simulated cluster. A check takes no simulated time and draws no random number, so a seed runs
 // as it would without it.
 
-import { getOrAdd } from '../../src/collections.js';
 import { MvccStore } from '../../src/mvcc/state-machine.js';
 import type { Node } from '../../src/node/node.js';
 import type { SimNode } from '../runtime/sim-node.js';
@@ -62,7 +61,7 @@ export class ClusterChecks {
       const { incarnation } = services.router.system.store.memberTable;
       for (const { id, isHere, store } of new Set([services.router.system, ...services.router.groups]))
         if (isHere && store.appliedIndex > 0)
-          getOrAdd(groups, `group ${id}`, () => []).push({ name, store, incarnation });
+          groups.getOrInsertComputed(`group ${id}`, () => []).push({ name, store, incarnation });
     }
     let comparisons = 0;
     for (const [group, replicas] of groups) {

@@ -9,7 +9,6 @@ import {
   SnapshotRouting,
 } from '../../proto/gen/snapshot.js';
 import { FIRST_PARTITION, SlotMap } from '../../proto/slots.js';
-import { getOrAdd } from '../collections.js';
 import type { MvccReads } from '../mvcc/read/state-reader.js';
 import type { MvccStore } from '../mvcc/state-machine.js';
 import { usersForSnapshot } from '../mvcc/tables/user-table.js';
@@ -43,7 +42,9 @@ export function routingOf(
     // Only the surviving replica of a system group can be behind the routing table.
     if (restriction === undefined) continue;
     const { regions, leaderRegion } = restriction;
-    getOrAdd(placement, partition, () => ({ prefixes: [], regions, leaderRegion, partition })).prefixes.push(prefix);
+    placement
+      .getOrInsertComputed(partition, () => ({ prefixes: [], regions, leaderRegion, partition }))
+      .prefixes.push(prefix);
   }
   const isMoving = table.pending && table.moving;
   const { runs } = new SlotMap(partitions, [], isMoving ? table.nextSlots : table.slots);

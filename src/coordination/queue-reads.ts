@@ -2,7 +2,6 @@
 // hold n * n keys.
 
 import { toName } from '../bytes.js';
-import { getOrAdd } from '../collections.js';
 import type { Admission } from '../lock-queue/candidate.js';
 import { coalesced } from '../runtime/serial.js';
 import type { CoordinationServices } from './dependencies.js';
@@ -33,7 +32,7 @@ export class QueueReads {
   ): Promise<Candidates> {
     const range = { ...admission.counts(prefix), keysOnly: admission.beside === 0 };
     const name = `${range.keysOnly} ${admission.mark} ${toName(prefix)}`;
-    const read: SharedRead = getOrAdd(this.#reads, name, () => ({
+    const read: SharedRead = this.#reads.getOrInsertComputed(name, () => ({
       next: coalesced(() => readCandidates(this.#services, prefix, range, read.entered, read.watchedAfter)),
       callers: 0,
       entered,

@@ -1,7 +1,5 @@
 // Recognises I/O errors that have changed nothing on disk, and may end by themselves (docs/design/storage.md).
 
-import { isError } from '../value-kinds.js';
-
 /** The process lacks a resource, so the error says nothing about the file. */
 export const SHORTAGES: readonly unknown[] = ['EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN', 'EINTR'];
 /** The device, or the server of a network file system, has failed. */
@@ -13,7 +11,7 @@ export const isUnnamed = (code: unknown): boolean => /^(?:UNKNOWN$|Unknown syste
 
 /** Whether the error or one of its causes is a failure to open or read a file that a later attempt may not meet. */
 export function isFailedRead(error: unknown): boolean {
-  if (!isError(error)) return false;
+  if (!Error.isError(error)) return false;
   const { code, syscall, cause } = error as { code?: string; syscall?: string; cause?: unknown };
   const mayEnd = SHORTAGES.includes(code) || DEVICE_ERRORS.includes(code) || isUnnamed(code);
   return (mayEnd && READING_CALLS.includes(syscall)) || isFailedRead(cause);

@@ -3,7 +3,6 @@
 
 import type { TxnRequest, TxnResponse } from '../../proto/gen/rpc.js';
 import { EMPTY } from '../../proto/wire.js';
-import { getOrAdd } from '../collections.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { type Interval, intervalOfRange, mergeIntervals, overlapsAny } from '../mvcc/format/key-range.js';
@@ -83,7 +82,7 @@ export class AcknowledgedWrites {
   }
 
   #raise(group: GroupHandle, revision: number): Highest {
-    const highest = getOrAdd(this.#highest, group, noWrites);
+    const highest = this.#highest.getOrInsertComputed(group, noWrites);
     highest.ofAll = Math.max(highest.ofAll, revision);
     return highest;
   }
@@ -115,4 +114,4 @@ const byRouter = new WeakMap<Router, AcknowledgedWrites>();
 
 /** The one record of a node. */
 export const acknowledgedWritesOf = (services: Services): AcknowledgedWrites =>
-  getOrAdd(byRouter, services.router, () => new AcknowledgedWrites(services));
+  byRouter.getOrInsertComputed(services.router, () => new AcknowledgedWrites(services));

@@ -3,7 +3,6 @@
 // left for a backup or a standby.
 
 import { AlarmType } from '../../proto/gen/rpc.js';
-import { getOrAdd } from '../collections.js';
 import { Code, errors, statusOfError } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
@@ -103,7 +102,9 @@ export class HistoryBound implements SizeCompaction {
   makeRoomAt(id: NodeId, bytes: number): Promise<boolean> {
     if (this.#revisionMax === 0) return Promise.resolve(false);
     if (id === this.#services.memberId) return this.makeRoom(bytes);
-    return getOrAdd(this.#requests, id, () => this.#request(id, bytes).finally(() => this.#requests.delete(id)));
+    return this.#requests.getOrInsertComputed(id, () =>
+      this.#request(id, bytes).finally(() => this.#requests.delete(id)),
+    );
   }
 
   async #request(id: NodeId, bytes: number): Promise<boolean> {

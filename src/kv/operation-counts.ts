@@ -3,7 +3,6 @@
 // transaction.
 
 import type { DeleteRangeRequest, PutRequest, TxnRequest, TxnResponse } from '../../proto/gen/rpc.js';
-import { getOrAdd } from '../collections.js';
 import type { Router } from '../placement/routing/router-types.js';
 
 /** What a transaction has done, before its operations ran and with them. */
@@ -61,4 +60,4 @@ const byRouter = new WeakMap<Router, OperationCounts>();
 
 /** The counts of the node that has this router. */
 export const operationCountsOf = (router: Router): OperationCounts =>
-  getOrAdd(byRouter, router, () => new OperationCounts());
+  byRouter.getOrInsertComputed(router, () => new OperationCounts());

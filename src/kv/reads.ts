@@ -15,7 +15,6 @@
 // changed. A stage returns a promise only if it has to wait, so a serializable get is served synchronously.
 
 import type { RangeRequest, TxnRequest } from '../../proto/gen/rpc.js';
-import { getOrAdd } from '../collections.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
@@ -226,14 +225,14 @@ export class Reads {
     const round = (): Promise<number> => atNewest(sequencer, () => group.readIndex());
     // Without a query to the sequencer, the group's own batching is enough.
     if (sequencer?.isSinglePartition !== false) return round();
-    const batches = getOrAdd(this.#rounds, group, () => new ReadBatches(this.#services.runtime, round));
+    const batches = this.#rounds.getOrInsertComputed(group, () => new ReadBatches(this.#services.runtime, round));
     return batches.add(undefined, read.context.record)?.result ?? round();
   }
 
   /** The member that serves a forwarded read also fixes its revision. */
   #forward(read: ReadRequest, request: RangeRequest, route: Route): ReadSource {
     const group = route.groups[0];
-    const gets = getOrAdd(this.#forwarded, group, () => new ForwardedGets(group, this.#services));
+    const gets = this.#forwarded.getOrInsertComputed(group, () => new ForwardedGets(group, this.#services));
     const batch = read.goesToLeader
       ? undefined
       : gets.add(request, read.ageMsMax === LINEARIZABLE, read.context.record);

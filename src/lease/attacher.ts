@@ -2,7 +2,6 @@
 // home. Any other partition needs a stub (a local record of the lease) before it accepts such keys, so that is created
 // first (rule F1). This costs nothing if the target partition is the home, or is known to have the stub.
 
-import { getOrAdd } from '../collections.js';
 import { errors, type RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
@@ -121,7 +120,7 @@ export class Attacher {
   }
 
   #remember(group: GroupHandle, id: bigint): void {
-    const accepted = getOrAdd(this.#accepted, group, () => new Set<bigint>());
+    const accepted = this.#accepted.getOrInsertComputed(group, () => new Set<bigint>());
     if (accepted.size * this.#accepted.size >= limits.acceptedLeasesMax) {
       this.evictions += accepted.size;
       accepted.clear();
@@ -149,7 +148,7 @@ export class Attacher {
 
   #callsOf(group: GroupHandle): HomeCalls {
     const create = (): LeaderCalls => new LeaderCalls(group, PeerMethod.leaseAttach, 1, this.#runtime.timers);
-    return getOrAdd(this.#calls, group, () => new HomeCalls(create));
+    return this.#calls.getOrInsertComputed(group, () => new HomeCalls(create));
   }
 
   #nowMs(): number {

@@ -1,6 +1,5 @@
 // Batches lease requests to group leaders: all requests of one event-loop tick share a message.
 
-import { getOrAdd } from '../collections.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
@@ -106,7 +105,7 @@ export class HomeCalls {
   }
 
   async ask(home: GroupHandle, id: bigint): Promise<number> {
-    const [figure] = await getOrAdd(this.#byHome, home, () => this.#callsOf(home)).ask(id);
+    const [figure] = await this.#byHome.getOrInsertComputed(home, () => this.#callsOf(home)).ask(id);
     return figure as number;
   }
 }
@@ -117,7 +116,7 @@ export function byHome<T extends { readonly id: bigint }>(
   leases: Iterable<T>,
 ): Map<GroupHandle, T[]> {
   const homes = new Map<GroupHandle, T[]>();
-  for (const lease of leases) getOrAdd(homes, router.forLease(lease.id), (): T[] => []).push(lease);
+  for (const lease of leases) homes.getOrInsertComputed(router.forLease(lease.id), (): T[] => []).push(lease);
   return homes;
 }
 

@@ -5,7 +5,6 @@
 // still take effect. The checkpoint of a short lease counts only in the next term, so it needs no entry that clears it
 // on replicas that differ from the leader's.
 
-import { getOrAdd } from '../collections.js';
 import { DeadlineHeap, type HeapItem } from '../deadline-heap.js';
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
@@ -116,7 +115,7 @@ export class Checkpoints {
   }
 
   #track(lease: LeaseDeadline, checkpoint: Tracked['checkpoint']): Tracked {
-    const tracked = getOrAdd(this.#tracked, lease.id, () => ({
+    const tracked = this.#tracked.getOrInsertComputed(lease.id, () => ({
       lease,
       checkAtMs: 0,
       place: -1,

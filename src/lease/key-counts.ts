@@ -1,6 +1,5 @@
 // Tells how many keys of a lease a partition has, for pacing. A count may be out of date: nothing else depends on it.
 
-import { getOrAdd } from '../collections.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
@@ -30,7 +29,7 @@ export class KeyCounts {
    */
   async ask(group: GroupHandle, id: bigint): Promise<number | undefined> {
     const create = (): LeaderCalls => new LeaderCalls(group, PeerMethod.leaseSettle, 1, this.#timers, encodeIds);
-    const asked = getOrAdd(this.#calls, group, create).ask(id);
+    const asked = this.#calls.getOrInsertComputed(group, create).ask(id);
     try {
       return (await within(asked, limits.leasePartitionWaitMs, this.#timers))[0];
     } catch (error) {

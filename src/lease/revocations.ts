@@ -6,7 +6,6 @@
 // that does not succeed quickly, each partition proceeds on its own, so that one unavailable partition does not keep
 // locks held in the others. Either way, the lease first waits for its turn (turns.ts).
 
-import { getOrAdd } from '../collections.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
@@ -185,7 +184,7 @@ export class Revocations {
   }
 
   #cutsIn(partition: number): Batches<LeaseLife> {
-    return getOrAdd(this.#cuts, partition, () =>
+    return this.#cuts.getOrInsertComputed(partition, () =>
       this.#retryingBatches(
         (lives) => this.#options.partition(partition).callLeader(PeerMethod.leaseCut, encodeLeaseLives(lives)),
         (lives) => this.#acknowledged(partition, lives),

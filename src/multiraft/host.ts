@@ -11,7 +11,6 @@ import type { Tracer } from '../rpc/tracer.js';
 import type { Random, Runtime, Timer } from '../runtime/ports.js';
 import type { DiskMonitor } from '../storage/disk-monitor.js';
 import type { LogBudget } from '../storage/log-budget.js';
-import { isError } from '../value-kinds.js';
 import { ClosedRevisionBroadcast } from './closed-revision-broadcast.js';
 import { DiskPolicy } from './disk-policy.js';
 import { PeerMethod } from './group-handle.js';
@@ -304,7 +303,7 @@ export class MultiRaft implements GroupHost<Group> {
     this.#closed = true;
     this.#timer?.cancel();
     this.rounds.close();
-    this.#options.onFailure(isError(error) ? error : new Error(String(error)));
+    this.#options.onFailure(Error.isError(error) ? error : new Error(String(error)));
   }
 
   async close(): Promise<void> {

@@ -1,6 +1,5 @@
 // The runner of a node's background jobs (docs/design/structure.md).
 
-import { getOrAdd } from '../collections.js';
 import { InvariantViolation, messageOf } from '../errors.js';
 import { type Feature, isEnabled } from '../features.js';
 import type { Runtime } from '../runtime/ports.js';
@@ -130,7 +129,7 @@ export class Jobs {
   }
 
   #statusOf(name: string): JobStatus {
-    return getOrAdd(this.statuses, name, () => ({ lastSuccessMs: 0, failures: 0, problem: '' }));
+    return this.statuses.getOrInsertComputed(name, () => ({ lastSuccessMs: 0, failures: 0, problem: '' }));
   }
 
   /** Returns a function that starts a run, unless the last one that it started is unfinished. */

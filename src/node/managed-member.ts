@@ -44,13 +44,12 @@ class ManagedMember {
   readonly #runtime: Runtime;
   readonly #deps: ManagedMemberDeps;
   readonly #settings: JoinSettings;
-  readonly #stopRequest: Promise<void>;
+  readonly #stopRequest = Promise.withResolvers<void>();
+  readonly #ready = Promise.withResolvers<void>();
   #isStopped = false;
   #manager: MembershipManager | undefined;
   #member: (() => FormerMember) | undefined;
   readonly #detachKeys: () => void;
-  #requestStop!: () => void;
-  #resolveReady!: () => void;
 
   constructor(config: NodeConfig, runtime: Runtime, deps: ManagedMemberDeps, settings: JoinSettings) {
     const { name, advertisePeerUrls: peerUrls } = config;
@@ -64,23 +63,18 @@ class ManagedMember {
     this.#runtime = runtime;
     this.#deps = deps;
     this.#settings = settings;
-    this.#stopRequest = new Promise((resolve) => {
-      this.#requestStop = resolve;
-    });
     this.stopped = this.#run().then(
       () => undefined,
       (error: Error) => (error instanceof StoppedError ? undefined : error),
     );
-    this.ready = new Promise((resolve, reject) => {
-      this.#resolveReady = resolve;
-      void this.stopped.then((reason) => reject(reason ?? new Error('the node was stopped')));
-    });
+    this.ready = this.#ready.promise;
+    void this.stopped.then((reason) => this.#ready.reject(reason ?? new Error('the node was stopped')));
     this.ready.catch(() => {});
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    this.#requestStop();
+    this.#stopRequest.resolve();
     await this.stopped;
   }
 
@@ -127,8 +121,8 @@ class ManagedMember {
     const config = { ...this.#config, hasAutomaticMembership: true };
     const node = await startNode(config, this.#runtime, { ...this.#deps, joinHooks });
     this.#deps.onNode?.(node);
-    node.ready.then(this.#resolveReady, () => {});
-    await Promise.race([node.stopped, this.#stopRequest]);
+    node.ready.then(this.#ready.resolve, () => {});
+    await Promise.race([node.stopped, this.#stopRequest.promise]);
     if (this.#isStopped) await Promise.race([node.stopped, this.#manager?.prepareToStop()]);
     await node.stop();
     const reason = await node.stopped;

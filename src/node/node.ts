@@ -173,9 +173,8 @@ class RunningNode implements Node {
   #backup: MemberBackup | undefined;
   #clientAddresses: readonly string[] = [];
   #stopping: Promise<void> | undefined;
-  #resolveReady!: () => void;
-  #rejectReady!: (reason: Error) => void;
-  #resolveStopped!: (reason: Error | undefined) => void;
+  readonly #ready = Promise.withResolvers<void>();
+  readonly #stopped = Promise.withResolvers<Error | undefined>();
 
   constructor(config: NodeConfig, data: DataDirectory, deps: NodeDeps) {
     const { runtime, identity, stores } = data;
@@ -185,14 +184,9 @@ class RunningNode implements Node {
     this.#identity = identity;
     this.#identityFile = new IdentityFile(config, runtime, identity);
     this.#data = data;
-    this.ready = new Promise((resolve, reject) => {
-      this.#resolveReady = resolve;
-      this.#rejectReady = reject;
-    });
+    this.ready = this.#ready.promise;
     this.ready.catch(() => {});
-    this.stopped = new Promise((resolve) => {
-      this.#resolveStopped = resolve;
-    });
+    this.stopped = this.#stopped.promise;
     const onReopen = (reason: Error): void => this.#host.fail(reason);
     const disk = new DiskMonitor({ stores, reserve: data.reserve, config, logger: runtime.logger, onReopen });
     this.#disk = disk;
@@ -457,7 +451,7 @@ class RunningNode implements Node {
     logger.info({ 'cluster-version': minorOf(reportedBy(this.#config)) }, 'enabled capabilities for version');
     const { addresses, connectionsMax } = this.#server.clients;
     logger.info({ addresses, connectionsMax }, 'ready to serve client requests');
-    this.#resolveReady();
+    this.#ready.resolve();
   }
 
   #failed(error: Error): void {
@@ -474,7 +468,7 @@ class RunningNode implements Node {
         'stopping the node: its configuration is invalid or it was removed from the cluster',
       );
     else logger.error({ error: error.message, stack: error.stack }, 'stopping the node after a fatal error');
-    this.#rejectReady(error);
+    this.#ready.reject(error);
     this.#stopping ??= this.#shutDown(error);
   }
 
@@ -485,7 +479,7 @@ class RunningNode implements Node {
 
   async #shutDown(reason: Error | undefined): Promise<void> {
     if (reason === undefined) await this.#host.handOver();
-    this.#rejectReady(new Error('the node was stopped'));
+    this.#ready.reject(new Error('the node was stopped'));
     await this.#server?.close(reason === undefined ? STOP_GRACE_MS : 0);
     if (reason === undefined) await this.#backup?.complete((id) => this.#host.liveness(id)?.leaving === true);
     for (const component of this.#components.reverse()) component.close();
@@ -495,6 +489,6 @@ class RunningNode implements Node {
     this.#disk.close();
     await this.#host.close().catch(logCloseError);
     await this.#data.close(logCloseError);
-    this.#resolveStopped(reason);
+    this.#stopped.resolve(reason);
   }
 }

@@ -126,12 +126,7 @@ export async function startReopening(
     }
   };
 
-  let resolveReady!: () => void;
-  let rejectReady!: (reason: unknown) => void;
-  const ready = new Promise<void>((resolve, reject) => {
-    resolveReady = resolve;
-    rejectReady = reject;
-  });
+  const { promise: ready, resolve: resolveReady, reject: rejectReady } = Promise.withResolvers<void>();
   ready.catch(() => {});
 
   const run = async (): Promise<Error | undefined> => {

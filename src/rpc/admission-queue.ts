@@ -37,7 +37,6 @@
 // most for other forwarded reads, which wait only for the disk, and for each only `longScanBlockingMs`. Classes never
 // wait for each other.
 
-import { getOrAdd } from '../collections.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Timer, Timers } from '../runtime/ports.js';
@@ -383,4 +382,4 @@ const queues = new WeakMap<Timers, AdmissionQueue>();
 
 /** The queue of the event loop behind `timers`. Like the tick budget, it is shared by all members of a real process. */
 export const admissionQueueOf = (timers: Timers): AdmissionQueue =>
-  getOrAdd(queues, timers, () => new AdmissionQueue(timers));
+  queues.getOrInsertComputed(timers, () => new AdmissionQueue(timers));

@@ -1,6 +1,5 @@
 // Shares a fixed capacity between callers. It only keeps the accounts; admission-queue.ts starts the work.
 
-import { getOrAdd } from '../collections.js';
 import { invariant } from '../errors.js';
 
 /** The weight of work that takes a queue's whole capacity. Weights are integers, so that their sums are exact. */
@@ -38,7 +37,7 @@ export class FairQueue<T extends Ticket> {
   }
 
   add(ticket: T): void {
-    getOrAdd(this.#waitingByCaller, ticket.caller, () => new Set()).add(ticket);
+    this.#waitingByCaller.getOrInsertComputed(ticket.caller, () => new Set()).add(ticket);
   }
 
   /**

@@ -7,7 +7,6 @@ import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { isFailedRead, isUnnamed } from '../errors/failed-reads.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
-import { isError } from '../value-kinds.js';
 
 const MiB = 1024 * 1024;
 const FEW_INODES = 4;
@@ -49,7 +48,7 @@ const reasonOf = (status: string): string => status.slice(status.lastIndexOf(': 
 
 /** The errno name, such as `ENOSPC`, of an error or of one of its causes. */
 export function systemCodeOf(error: unknown): string | undefined {
-  for (let at = error; isError(at); at = at.cause) {
+  for (let at = error; Error.isError(at); at = at.cause) {
     const { code, errno = 0 } = at as NodeJS.ErrnoException;
     if (typeof code === 'string' && /^E[A-Z0-9]+$/.test(code)) return code;
     if (isUnnamed(code)) return Object.entries(constants.errno).find(([, number]) => number === -errno)?.[0];
@@ -143,7 +142,7 @@ export const inUse = (path: string): ConfigError =>
 /** Converts an I/O error into a message that includes the remedy. */
 export function explainIo(path: string, error: unknown): ConfigError {
   const explain = isFailedRead(error) ? failedRead : explainCode;
-  return explain(path, systemCodeOf(error), isError(error) ? error.message : String(error));
+  return explain(path, systemCodeOf(error), Error.isError(error) ? error.message : String(error));
 }
 
 function explainCode(path: string, code: string | undefined, text: string): ConfigError {

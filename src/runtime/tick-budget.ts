@@ -1,7 +1,6 @@
 // Bounds the work that clients cause in one event-loop tick. Timers, peers and keep-alives have no budget, so they wait
 // for one short tick at most. docs/design/limits.md explains the design.
 
-import { getOrAdd } from '../collections.js';
 import { limits } from '../limits.js';
 import type { Timers } from './ports.js';
 
@@ -185,4 +184,5 @@ export class TickBudget {
 const budgets = new WeakMap<TickTimers, TickBudget>();
 
 /** The budget of the event loop behind `timers`. All listeners and members of a real process share one. */
-export const tickBudgetOf = (timers: TickTimers): TickBudget => getOrAdd(budgets, timers, () => new TickBudget(timers));
+export const tickBudgetOf = (timers: TickTimers): TickBudget =>
+  budgets.getOrInsertComputed(timers, () => new TickBudget(timers));

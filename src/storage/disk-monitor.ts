@@ -41,15 +41,11 @@ export class DiskMonitor {
   /** The delay before reopening that currently applies, and for how long it has applied. */
   #reopening = { afterMs: Number.POSITIVE_INFINITY, waitedMs: 0 };
   #isStarted = false;
-  readonly #closed: Promise<void>;
-  #close!: () => void;
+  readonly #closed = Promise.withResolvers<void>();
 
   constructor(options: DiskMonitorOptions) {
     this.#options = options;
     this.#logTimes = new WriteTimes(options.config.electionMs / options.config.heartbeatMs);
-    this.#closed = new Promise((resolve) => {
-      this.#close = resolve;
-    });
   }
 
   /** From now on a full disk holds writes up instead of failing them. A start that cannot write must fail. */
@@ -91,7 +87,7 @@ export class DiskMonitor {
     this.#failure ??= error as Error;
     this.#wasShort ||= this.#options.reserve?.shortage !== undefined;
     this.#setStall(this.#findStall());
-    return this.#closed;
+    return this.#closed.promise;
   }
 
   /** Call once per heartbeat interval. */
@@ -161,6 +157,6 @@ export class DiskMonitor {
   /** Lets the writes that wait for space fail, so that the stores can close. */
   close(): void {
     void this.#options.reserve?.close();
-    this.#close();
+    this.#closed.resolve();
   }
 }

@@ -5,7 +5,6 @@ import { errors, InvariantViolation } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Clock, DiskLog, Runtime, Timers } from '../runtime/ports.js';
 import { coalesced } from '../runtime/serial.js';
-import { isError } from '../value-kinds.js';
 import { CleaningPace, STEP_BYTES } from './cleaning-pace.js';
 import { takeOver } from './compat/log-migration.js';
 import { EntryCache } from './entry-cache.js';
@@ -271,7 +270,7 @@ export class LogStore implements WriteProgress {
 
   /** After a failed sync the content of the disk is unknown, so no further write is acknowledged. */
   #fail(error: unknown): void {
-    this.#failure = isError(error) ? error : new InvariantViolation(String(error));
+    this.#failure = Error.isError(error) ? error : new InvariantViolation(String(error));
     this.#queue = [];
     this.#interrupt?.(this.#failure);
     this.#onFailure?.(this.#failure);

@@ -8,7 +8,6 @@ import { limits } from '../limits.js';
 import { Holders } from '../runtime/holders.js';
 import type { KeyRange, Logger, OrderedStore, Runtime, StoreBatch, StoreIterator } from '../runtime/ports.js';
 import { SerialQueue } from '../runtime/serial.js';
-import { isError } from '../value-kinds.js';
 import { generationFiles, removeGenerationFiles } from './generation-files.js';
 import { KeySpace, prefixOf } from './key-space.js';
 import {
@@ -198,7 +197,7 @@ export class StateStore implements WriteProgress {
   #failed(error: unknown): Promise<never> {
     const held = this.#hold?.(error);
     if (held !== undefined) return held.then(() => Promise.reject(error));
-    this.fail(isError(error) ? error : new Error(String(error)));
+    this.fail(Error.isError(error) ? error : new Error(String(error)));
     throw error;
   }
 

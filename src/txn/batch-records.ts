@@ -3,14 +3,12 @@
 
 import type { DecidedAnswer } from '../../proto/gen/answers.js';
 import { TxnResponse } from '../../proto/gen/rpc.js';
-import { getOrAdd } from '../collections.js';
 import { limits } from '../limits.js';
 import { spansOf } from '../mvcc/eval/request-checks.js';
 import { rangeContains } from '../mvcc/format/key-range.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { withoutResponse } from '../mvcc/tables/idempotency-records.js';
 import type { Routes } from '../placement/routing/router-types.js';
-import { isError } from '../value-kinds.js';
 import type { WaitingTxn } from './batch-types.js';
 import type { BatchResult } from './evaluation.js';
 import { dependsOnMove } from './move-throttle.js';
@@ -48,7 +46,7 @@ export function idempotencyRecordsOf(
   const answers: DecidedAnswer[] = [];
   const records = new Map<number, DecidedAnswer[]>();
   for (const { txn, outcome } of outcomes) {
-    if (txn.once === undefined || txn.once.hasCommitted === true || isError(outcome)) continue;
+    if (txn.once === undefined || txn.once.hasCommitted === true || Error.isError(outcome)) continue;
     const { id, fingerprint } = txn.once;
     // I4: if a retry reaches the coordinator at every stage of the pending key move, the move need not copy the record.
     const copied = view.table.moving && !dependsOnMove(view, spansOf(txn.request)) ? view.table.version : 0;
@@ -64,7 +62,7 @@ export function idempotencyRecordsOf(
     };
     const record = withoutPlacedValues({ id, answer }, view);
     if (canStage && record.answer === answer && mayHaveValues(response)) {
-      getOrAdd(records, recordHolderOf(txn, routes), () => []).push({ id, answer: { ...answer, copied: 0 } });
+      records.getOrInsertComputed(recordHolderOf(txn, routes), () => []).push({ id, answer: { ...answer, copied: 0 } });
       // The partition drops a larger response if it has no space for it.
       const bytesInPartition = Math.min(response.length, limits.idempotencySmallResponseBytesMax);
       answers.push({ id, answer: { ...withoutResponse(answer), bytesInPartition } });

@@ -28,7 +28,6 @@ import type { PageOutcome, PagePlan } from '../placement/migration/key-move.js';
 import type { Router } from '../placement/routing/router-types.js';
 import { within } from '../runtime/within.js';
 import type { Revisions } from '../sequencer/sequencer.js';
-import { isError } from '../value-kinds.js';
 import { type Batch, BatchPartitions } from './batch-partitions.js';
 import { idempotencyRecordsOf } from './batch-records.js';
 import type { Decided, WaitingTxn, Work } from './batch-types.js';
@@ -317,7 +316,7 @@ class Coordinator {
       this.#abort(batch);
     }
     for (const { txn, outcome } of outcomes) {
-      if (isError(outcome)) txn.fail(outcome);
+      if (Error.isError(outcome)) txn.fail(outcome);
       else txn.answer(outcome);
     }
     this.#putBack([...rest, ...txns.slice(frozen.count)]);

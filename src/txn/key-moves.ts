@@ -356,8 +356,7 @@ function requireKeyValue(kv: KeyValue | undefined): KeyValue {
 function changesOf(keys: readonly Leaving[]): Map<number, TxnChange[]> {
   const changes = new Map<number, TxnChange[]>();
   const add = (partition: number, change: Partial<TxnChange>): void => {
-    const list = changes.get(partition) ?? [];
-    changes.set(partition, list);
+    const list = changes.getOrInsertComputed(partition, () => []);
     list.push({ ...NO_CHANGE, ...change });
   };
   for (const { kv, from, to, isLoose } of keys) {

@@ -7,7 +7,6 @@
 import type { RequestOp } from '../../proto/gen/rpc.js';
 import { type TxnChange, TxnContents, type TxnDecisionInit, type TxnPartInit } from '../../proto/gen/txn.js';
 import { EMPTY } from '../../proto/wire.js';
-import { getOrAdd } from '../collections.js';
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Routes } from '../placement/routing/router-types.js';
@@ -55,7 +54,8 @@ export class Staging implements BatchStaging {
       // The evaluation rejects a misrouted transaction (H7), and a put of a placed key (L3).
       if (!groups.includes(id) || (!candidate.deleted && routes.view.confinedTo(key) !== undefined)) return;
       this.#bytes += key.length + value.length + CHANGE_BYTES;
-      if (this.#bytes <= limits.txnCandidateBytesMax) getOrAdd(this.#candidates, id, () => []).push(candidate);
+      if (this.#bytes <= limits.txnCandidateBytesMax)
+        this.#candidates.getOrInsertComputed(id, () => []).push(candidate);
     };
     const addAll = (ops: readonly RequestOp[], groups: readonly number[]): void => {
       for (const { requestPut: put, requestDeleteRange: deletion, requestTxn: nested } of ops) {

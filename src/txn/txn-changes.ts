@@ -3,7 +3,6 @@
 
 import type { TxnChange } from '../../proto/gen/txn.js';
 import { EMPTY } from '../../proto/wire.js';
-import { getOrAdd } from '../collections.js';
 import type { WriteTxn } from '../mvcc/eval/write-txn.js';
 import { rangeOf } from '../mvcc/format/key-range.js';
 import { RANGE_BLOCKS, SUB_BY_KEY } from '../mvcc/state-machine-types.js';
@@ -49,7 +48,7 @@ function changeOf(
 export function changesOf(txn: WriteTxn, blocks: RangeBlocks, owners: Owners): TxnChanges {
   const changes = new Map<number, TxnChange[]>();
   const add = ({ id }: { readonly id: number }, change: TxnChange): void =>
-    void getOrAdd(changes, id, () => []).push(change);
+    void changes.getOrInsertComputed(id, () => []).push(change);
   let [ranges, nextSub] = [0, 0];
   const addRangesBefore = (sub: number): void => {
     for (let gone = txn.deferred[ranges]; gone !== undefined && gone.sub < sub; gone = txn.deferred[ranges]) {
@@ -76,7 +75,7 @@ export class BatchChanges {
   /** Takes ownership of the changes. Until `finish`, their `earlier` is the position of their transaction. */
   add(changes: TxnChanges): void {
     for (const [group, list] of changes) {
-      const combined = getOrAdd(this.#all, group, () => []);
+      const combined = this.#all.getOrInsertComputed(group, () => []);
       for (const change of list) {
         change.earlier = this.revisions;
         combined.push(change);

@@ -17,7 +17,6 @@
 // catch up with a writer that is faster than one read.
 
 import { toName } from '../bytes.js';
-import { getOrAdd } from '../collections.js';
 import { Code, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { type Interval, NO_END } from '../mvcc/format/key-range.js';
@@ -214,7 +213,7 @@ export class CatchUp {
   #readersFrom(from: number): Watcher[] {
     const hasSweep = new Map<number, boolean>();
     const canRead = (watcher: Watcher, revision: number): boolean =>
-      getOrAdd(hasSweep, revision, () => this.#feed.source.sweepAt?.(revision, ALL_KEYS) !== undefined)
+      hasSweep.getOrInsertComputed(revision, () => this.#feed.source.sweepAt?.(revision, ALL_KEYS) !== undefined)
         ? this.#canRead(watcher, revision)
         : watcher.canAdvance;
     return [...this.#queue].filter(

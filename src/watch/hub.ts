@@ -1,7 +1,6 @@
 // Manages all watches of a node.
 
 import type { AbandonedRange } from '../../proto/gen/snapshot.js';
-import { getOrAdd } from '../collections.js';
 import { errors, invariant } from '../errors.js';
 import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
@@ -290,7 +289,7 @@ export class Hub implements StreamHost, ReroutingHost {
   }
 
   #feedOf(group: GroupHandle): GroupFeed {
-    return getOrAdd(this.#feeds, group.id, () => new GroupFeed(this.#sourceOf(group), this.#runtime));
+    return this.#feeds.getOrInsertComputed(group.id, () => new GroupFeed(this.#sourceOf(group), this.#runtime));
   }
 
   #sourceOf(group: GroupHandle, ranges = new WatchedRanges()): FeedSource {

@@ -6,7 +6,6 @@
 
 import type { Event } from '../../proto/gen/kv.js';
 import { toName } from '../bytes.js';
-import { getOrAdd } from '../collections.js';
 import { limits } from '../limits.js';
 import { WatchedKeys } from '../mvcc/read/watched-history.js';
 import { byPlace, type MvccEvent, own } from '../mvcc/state-machine-types.js';
@@ -71,7 +70,7 @@ export async function collectTurn(
   const bySelection = new Map<string, List>();
   for (const watcher of watchers) {
     const create = (): List => ({ place: bySelection.size, watcher, watchers: 0, entries: [], eventBytes: 0 });
-    getOrAdd(bySelection, watcher.selection, create).watchers++;
+    bySelection.getOrInsertComputed(watcher.selection, create).watchers++;
   }
   const collected = await collect(revision, source, [...bySelection.values()], bytesMax);
   const lists = new Map<string, SharedEvents | null>();

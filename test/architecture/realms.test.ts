@@ -12,7 +12,6 @@ const CLASS_CHECK = new RegExp(
 );
 
 const EXEMPT = [
-  'src/value-kinds.ts: instanceof Error',
   // The gateway's own parser creates these maps.
   'src/server/gateway/message-reader.ts: instanceof Map',
 ];
@@ -22,7 +21,7 @@ const classChecksIn = (text: string): string[] => scan(text).code.match(CLASS_CH
 // The commands in cli/ have a process of their own.
 const sources = productSources().filter(({ path }) => path.startsWith('src/'));
 
-it('recognises built-in values with src/value-kinds.ts, and not by their class', () => {
+it('recognises built-in values with Error.isError or src/value-kinds.ts, and not by their class', () => {
   const found = sources
     .filter(({ text }) => text.match(CLASS_CHECK) !== null)
     .flatMap(({ path, text }) => classChecksIn(text).map((check) => `${path}: ${check}`));

@@ -1,7 +1,6 @@
 // Parses a source file for the architecture rules: its imports, and its code without comments and string contents.
 
 import { type ParseResult, parseSync, Visitor } from 'rolldown/utils';
-import { getOrAdd } from '../../src/collections.js';
 
 export interface Import {
   readonly specifier: string;
@@ -33,7 +32,7 @@ function blank(text: string, spans: Span[]): string {
 /** Several rules read every file. */
 function cached<T>(read: (text: string, parsed: ParseResult) => T): (text: string) => T {
   const results = new Map<string, T>();
-  return (text) => getOrAdd(results, text, () => read(text, parse(text)));
+  return (text) => results.getOrInsertComputed(text, () => read(text, parse(text)));
 }
 
 function parse(text: string): ParseResult {

@@ -17,7 +17,6 @@ import { secureRandom } from '../../../src/client/base/random.js';
 import { hostOf, withoutZone } from '../../../src/client/connection/address.js';
 import { NO_CONNECTION, statusError } from '../../../src/client/connection/status-error.js';
 import type { createSecurer, Securer } from '../../../src/client/connection/tls.js';
-import { getOrAdd } from '../../../src/collections.js';
 import { Code, type RpcError } from '../../../src/errors.js';
 import { ADDRESS_TIMEOUT_MS, lookupBothFamilies } from '../../../src/net/lookup.js';
 import { backoffMs } from '../../../src/runtime/retry.js';
@@ -171,7 +170,7 @@ class Http2Channel implements Channel {
       const nothing = (): void => {};
       return { send: nothing, finish: nothing, pause: nothing, resume: nothing, cancel: nothing, abort: nothing };
     }
-    const pinged = getOrAdd(this.#pinged, session, () => ({ calls: 0, pings: this.#keepAlive(session) }));
+    const pinged = this.#pinged.getOrInsertComputed(session, () => ({ calls: 0, pings: this.#keepAlive(session) }));
     pinged.calls++;
     const end = (error: RpcError | undefined): void => {
       if (--pinged.calls === 0) {

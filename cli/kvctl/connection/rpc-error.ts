@@ -50,7 +50,7 @@ const OTHER_ROLES = 'A superseded cluster says this too: run "kvctl standby stat
 export const errorText = (error: unknown): string => fromUtf8(messageOf(error));
 
 function messageOf(error: unknown): string {
-  if (!(error instanceof RpcError)) return error instanceof Error ? error.message : String(error);
+  if (!(error instanceof RpcError)) return Error.isError(error) ? error.message : String(error);
   if (isLate(error)) return 'context deadline exceeded';
   if (/^(etcdserver|mvcc|auth|election|mutex): /.test(error.message)) return error.message;
   if (errors.addUnsupported.is(error)) return `${error.message}, with "kvctl upgrade finish"`;

@@ -1,6 +1,5 @@
 // After every revision, a driver is in at most one cell and has at most one offer or ride, and her own entry says which.
 
-import { getOrAdd } from '../../../src/collections.js';
 import type { Driver, Ride } from '../city-service.js';
 import type { Commit, Findings, Rules } from './commit.js';
 
@@ -26,8 +25,7 @@ export class DriverRules implements Rules {
   check(commit: Commit): void {
     const changed = new Map<string, Known>();
     const change = (id: string): Known => {
-      const known = getOrAdd(
-        this.#drivers,
+      const known = this.#drivers.getOrInsertComputed(
         id,
         (): Known => ({ cells: new Set(), rides: new Set(), entry: undefined }),
       );

@@ -1,6 +1,5 @@
 // A finished trip has one fare and one charge, and then one payout or, if that was refused, one refund. No other ride has any.
 
-import { getOrAdd } from '../../../src/collections.js';
 import { isPayoutRefused } from '../billing.js';
 import { type Commit, type Findings, hasEnded, type Rules } from './commit.js';
 
@@ -19,7 +18,7 @@ export class LedgerRules implements Rules {
   }
 
   #note(ride: string, step: string, cents?: number): void {
-    const account = getOrAdd(this.#accounts, ride, (): Account => ({ steps: [], amounts: new Set() }));
+    const account = this.#accounts.getOrInsertComputed(ride, (): Account => ({ steps: [], amounts: new Set() }));
     account.steps.push(step);
     if (cents !== undefined) account.amounts.add(cents);
   }

@@ -3,7 +3,6 @@
 import { WatchRequest, WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
 import type { Channel } from '../../../src/client/base/environment.js';
 import { grpcEnvironment } from '../../../src/client/connection/grpc-environment.js';
-import { getOrAdd } from '../../../src/collections.js';
 import { Code, RpcError } from '../../../src/errors.js';
 import { realClock, realTimers } from '../../../src/runtime/real.js';
 import { callOnce } from '../../search/cluster/plain-calls.js';
@@ -51,7 +50,7 @@ export class MemberTarget implements Target {
 
   #channel(name: string): Channel {
     const { network, security } = this.#parts.cluster;
-    return getOrAdd(this.#channels, name, () =>
+    return this.#channels.getOrInsertComputed(name, () =>
       grpcEnvironment.channel(network.clientAddress(name), { ...SETTINGS, tls: security?.worker.tls }, () => {}),
     );
   }

@@ -1,6 +1,5 @@
 // Draws the system calls that fail in a round.
 
-import { getOrAdd } from '../../../src/collections.js';
 import type { Dice } from '../../search/model/profile.js';
 import type { CallCounts, CallFault, ErrorName, Site, SystemCall } from '../disk/call-sites.js';
 
@@ -36,7 +35,7 @@ export class FaultPlan {
   }
 
   #of(phase: Phase, { call, file }: Site): Experience {
-    return getOrAdd(this.#experience, `${phase} ${call} ${file}`, () => ({ calls: 0, injections: 0 }));
+    return this.#experience.getOrInsertComputed(`${phase} ${call} ${file}`, () => ({ calls: 0, injections: 0 }));
   }
 
   /** Most calls are rare, so a round waits for several at once. It prefers those that have failed least often. */

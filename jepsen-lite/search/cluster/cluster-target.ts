@@ -4,7 +4,6 @@ import { KVService, WatchRequest, WatchResponse, WatchService } from '../../../p
 import { MAX_STALENESS_MS } from '../../../proto/metadata.js';
 import type { Channel } from '../../../src/client/base/environment.js';
 import type { Client } from '../../../src/client/index.js';
-import { getOrAdd } from '../../../src/collections.js';
 import { Code, errors, RpcError } from '../../../src/errors.js';
 import { acknowledgedWritesOf } from '../../../src/kv/acknowledged-writes.js';
 import type { Runtime } from '../../../src/runtime/ports.js';
@@ -44,7 +43,9 @@ export class ClusterTarget implements Target {
 
   /** Prefers a member that is connected. */
   #anyChannel(): Channel {
-    const all = this.#cluster.names.map((name) => getOrAdd(this.#channels, name, () => channelTo(this.#runtime, name)));
+    const all = this.#cluster.names.map((name) =>
+      this.#channels.getOrInsertComputed(name, () => channelTo(this.#runtime, name)),
+    );
     const connected = all.filter((channel) => channel.connect());
     return this.#dice.pick(connected.length > 0 ? connected : all);
   }

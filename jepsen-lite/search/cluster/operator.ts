@@ -7,7 +7,6 @@ import { AlarmType, TxnRequest } from '../../../proto/gen/rpc.js';
 import { TimeService } from '../../../proto/gen/time.js';
 import { IDEMPOTENCY_KEY } from '../../../proto/metadata.js';
 import type { Client } from '../../../src/client/index.js';
-import { getOrAdd } from '../../../src/collections.js';
 import { errors } from '../../../src/errors.js';
 import { keysOfSnapshot } from '../../workloads/backup.js';
 import { operation } from '../model/validation.js';
@@ -38,7 +37,7 @@ export function operator(scene: Scene): Activity {
         scene.expect(
           what,
           hash,
-          getOrAdd(hashes, what, () => hash),
+          hashes.getOrInsertComputed(what, () => hash),
         );
       }
     },

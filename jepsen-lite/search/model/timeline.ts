@@ -1,6 +1,5 @@
 // What a request may have seen of leases and compactions. They take no revision, so only real time orders them.
 
-import { getOrAdd } from '../../../src/collections.js';
 import type { Call, Timing } from './target.js';
 
 /** The share of its TTL for which a lease must exist. It allows for a leader whose clock runs fast. */
@@ -29,7 +28,7 @@ export class Timeline {
   }
 
   #of(id: bigint): LeaseCalls {
-    return getOrAdd(this.#leases, id, () => ({ grants: [], revokes: [] }));
+    return this.#leases.getOrInsertComputed(id, () => ({ grants: [], revokes: [] }));
   }
 
   get leaseIds(): bigint[] {

@@ -1,6 +1,5 @@
 // Everything that has been saved so far, and the ways back in time that it allows.
 
-import { getOrAdd } from '../../../src/collections.js';
 import type { Scene } from '../library/scene.js';
 import { recoverPartition } from './partition-recovery.js';
 import { forceNewCluster, rescue, restore, rollBack } from './recovery-guide.js';
@@ -28,7 +27,7 @@ export class Archive {
   }
 
   saveVolumes(site: Site): void {
-    getOrAdd(this.#volumes, site, () => []).push(copyVolumes(site));
+    this.#volumes.getOrInsertComputed(site, () => []).push(copyVolumes(site));
   }
 
   /**

@@ -1,6 +1,5 @@
 // The operator's record of root's passwords. A cluster that goes back in time, or stops copying, has an earlier one.
 
-import { getOrAdd } from '../../../src/collections.js';
 import { ROOT } from '../../sim/authentication.js';
 
 export class Passwords {
@@ -14,6 +13,6 @@ export class Passwords {
   }
 
   of(hash: string): string {
-    return getOrAdd(this.#byHash, hash, () => this.#newest);
+    return this.#byHash.getOrInsertComputed(hash, () => this.#newest);
   }
 }

@@ -82,8 +82,7 @@ export function catalogOf(history: string, objects: readonly StoredObject[]): Ca
   const runs = new Map<string, LogObject[]>();
   const merged: LogObject[] = [];
   for (const object of logObjects) {
-    const run = runs.get(object.run.id) ?? [];
-    runs.set(object.run.id, run);
+    const run = runs.getOrInsertComputed(object.run.id, () => []);
     (object.last <= (run.at(-1)?.last ?? -1) ? merged : run).push(object);
   }
   const log = logOf(runs);

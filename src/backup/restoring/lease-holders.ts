@@ -4,7 +4,6 @@
 import { EventType } from '../../../proto/gen/kv.js';
 import type { SnapshotChange, SnapshotLease } from '../../../proto/gen/snapshot.js';
 import { toName } from '../../bytes.js';
-import { getOrAdd } from '../../collections.js';
 import { ENDED_LEASE } from '../../mvcc/format/snapshot-lease.js';
 
 export interface HeldLease {
@@ -42,7 +41,7 @@ export class LeaseHolders {
   /** Returns the snapshot's leases, and those that have ended but still have keys. */
   finish(): Iterable<HeldLease> {
     for (const { ID, partition } of this.#orphans.values()) {
-      const ended = getOrAdd(this.#leases, ID, () => ({ lease: { ...ENDED_LEASE, ID }, partitions: [] }));
+      const ended = this.#leases.getOrInsertComputed(ID, () => ({ lease: { ...ENDED_LEASE, ID }, partitions: [] }));
       include(ended, partition);
     }
     return this.#leases.values();

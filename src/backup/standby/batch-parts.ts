@@ -4,7 +4,6 @@ import { ChangeBatch } from '../../../proto/gen/changes.js';
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { SnapshotChange } from '../../../proto/gen/snapshot.js';
 import { StandbyPart } from '../../../proto/gen/standby_log.js';
-import { getOrAdd } from '../../collections.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { unpackNumbers } from '../../multiraft/transport/wire.js';
@@ -24,7 +23,13 @@ export async function divide(batch: RoutedBatch, router: Router): Promise<Map<Gr
   const { after, revision, hasAllLeases, timeMs, compactRevision, events } = batch;
   const parts = new Map<GroupHandle, Part>();
   const partOf = (group: GroupHandle): Part =>
-    getOrAdd(parts, group, () => ({ ...ChangeBatch.empty(), ...StandbyPart.empty(), after, revision, hasAllLeases }));
+    parts.getOrInsertComputed(group, () => ({
+      ...ChangeBatch.empty(),
+      ...StandbyPart.empty(),
+      after,
+      revision,
+      hasAllLeases,
+    }));
   Object.assign(partOf(router.groups[0] as GroupHandle), { timeMs, compactRevision });
   if (hasAllLeases) for (const group of router.inUse) partOf(group);
   for (const lease of batch.leases) partOf(router.forLease(lease.ID)).leases.push(lease);
@@ -41,8 +46,8 @@ export async function divide(batch: RoutedBatch, router: Router): Promise<Map<Gr
     last = revisionOfEvent(event);
     partOf(group).events.push({ type, kv, sub, came });
     if (lease === 0n || router.forLease(lease) === group) continue;
-    const ofHome = getOrAdd(holders, router.forLease(lease), () => new Map<bigint, Set<GroupHandle>>());
-    getOrAdd(ofHome, lease, () => new Set<GroupHandle>()).add(group);
+    const ofHome = holders.getOrInsertComputed(router.forLease(lease), () => new Map<bigint, Set<GroupHandle>>());
+    ofHome.getOrInsertComputed(lease, () => new Set<GroupHandle>()).add(group);
   }
   // F1: the registration and the stub take effect together with the key.
   for (const [home, ofHome] of holders) {

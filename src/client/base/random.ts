@@ -1,7 +1,6 @@
 // The library's random identities, and the randomness of the default environments from which it draws them.
 
 import { createHash, randomBytes } from 'node:crypto';
-import { getOrAdd } from '../../collections.js';
 import type { ClientEnvironment } from './environment.js';
 
 const BYTES = 6;
@@ -28,7 +27,7 @@ const ticks = new WeakMap<object, { readonly origin: string; next: number }>();
 
 /** Returns an ID that no other call in any process returns. Those of one tick share their draws, and nothing outlasts the tick. */
 export function uniqueId(environment: Pick<ClientEnvironment, 'random' | 'defer'>): string {
-  const tick = getOrAdd(ticks, environment, () => {
+  const tick = ticks.getOrInsertComputed(environment, () => {
     environment.defer(() => ticks.delete(environment));
     return { origin: randomId(environment, 2, 2 ** 48), next: 0 };
   });

@@ -4,7 +4,6 @@
 // that is undefined or not enumerable, the sign of zero, and a prototype that provides nothing.
 
 import { types } from 'node:util';
-import { isError } from '../../value-kinds.js';
 import { hasLibraryToJson } from './json.js';
 
 /** Far below the depth at which the recursion of a validator or a comparison overflows the stack. */
@@ -50,7 +49,7 @@ function flawOfInstance(value: object): Flaw {
     return { what: 'an invalid Date', instead: 'a valid time or null' };
   if (types.isDate(value)) return { what: 'a Date', instead: 'its toISOString() or getTime()' };
   if (types.isPromise(value)) return { what: 'a promise', instead: 'its result (is an await missing?)' };
-  if (isError(value)) return { what: 'an Error', instead: 'its message' };
+  if (Error.isError(value)) return { what: 'an Error', instead: 'its message' };
   if (types.isBoxedPrimitive(value)) return { what: 'a boxed primitive', instead: 'its valueOf()' };
   if (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value)) return { what: 'bytes', instead: 'base64 text' };
   const name: unknown = Object.getPrototypeOf(value)?.constructor?.name;

@@ -1,6 +1,5 @@
 // The puts of an attempt whose bytes are not known at once: the validator is asynchronous, or the value that they replace is unread.
 
-import { getOrAdd } from '../../collections.js';
 import { nameOf } from '../base/bytes.js';
 import { TXN_OPERATIONS_MAX } from '../base/limits.js';
 import { when } from '../kv/txn.js';
@@ -48,7 +47,7 @@ export class PendingPuts {
 
   /** Each call of `collection.in` makes a new object, so those cannot keep the puts. */
   static of(attempt: StmAttempt): PendingPuts {
-    return getOrAdd(putsByAttempt, attempt, () => new PendingPuts(internalsOf(attempt)));
+    return putsByAttempt.getOrInsertComputed(attempt, () => new PendingPuts(internalsOf(attempt)));
   }
 
   /** The put that the attempt's value of the key comes from, if its final bytes are not in place yet. */
@@ -120,7 +119,10 @@ export class PendingPuts {
   async #readInSpan(key: Uint8Array, prefix: string): Promise<Uint8Array | undefined> {
     const { kv, options } = this.#attempt;
     const { kvs, header } = await kv.range(key, Buffer.concat([key, Buffer.of(0)]), options);
-    const span = getOrAdd(this.#spans, prefix, (): Span => ({ names: [], revision: Number.POSITIVE_INFINITY }));
+    const span = this.#spans.getOrInsertComputed(
+      prefix,
+      (): Span => ({ names: [], revision: Number.POSITIVE_INFINITY }),
+    );
     span.names.push(nameOf(key));
     span.revision = Math.min(span.revision, header?.revision ?? 0);
     return kvs[0]?.value;

@@ -5,7 +5,6 @@
 import { hash } from 'node:crypto';
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { type CompareInit, KVService, type PutRequestInit } from '../../../proto/gen/rpc.js';
-import { getOrAdd } from '../../collections.js';
 import { Code, clientErrors, errors, RpcError } from '../../errors.js';
 import { waitForShared } from '../base/cancellation.js';
 import { withChosenId } from '../base/chosen-ids.js';
@@ -62,7 +61,7 @@ export class DirectPut {
 
   /** Resolves to the revision of the write. The puts of one client take turns, because they would conflict with each other. */
   async run(contents: Contents): Promise<number | typeof UNREADABLE> {
-    const puts = getOrAdd(lastPuts, this.#connection, () => new Map<string, Promise<Version>>());
+    const puts = lastPuts.getOrInsertComputed(this.#connection, () => new Map<string, Promise<Version>>());
     const earlier = puts.get(this.#name);
     const writing = withChosenId(this.#options.idempotencyKey, this.#writeAfter(earlier, contents));
     // An outage ends all turns at once. Otherwise each waiting put would add its timeout to those of the earlier ones.

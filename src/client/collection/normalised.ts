@@ -1,7 +1,6 @@
 // Finds out how a schema normalises the fields of a list's items. A program puts back the trimmed text or the parsed date, so
 // items must be compared as they are read.
 
-import { getOrAdd } from '../../collections.js';
 import { containsObject, fieldOf, hasFields, isListOf, looksLike, visible } from './json-parts.js';
 import type { Validations } from './validations.js';
 
@@ -27,7 +26,7 @@ export function* normalisedIn(value: unknown, output: unknown): Validations<Norm
       const readPart = isList ? read[Number(name)] : fieldOf(read, name);
       if (Array.isArray(part) || hasFields(part)) compare(part, readPart, isInList || isList);
       else if (isInList && isScalar(readPart) && readPart !== part)
-        getOrAdd(normalised, holder, () => new Map()).set(name, readPart);
+        normalised.getOrInsertComputed(holder, () => new Map()).set(name, readPart);
     }
   };
   const shown = visible(output);

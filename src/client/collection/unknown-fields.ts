@@ -1,7 +1,6 @@
 // Finds the fields of a stored value that a schema does not know: its output lacks them, and is the same without them.
 
 import { types } from 'node:util';
-import { getOrAdd } from '../../collections.js';
 import { containsObject, equalsJson, type Fields, fieldOf, hasField, hasFields, itemOf } from './json-parts.js';
 import { readsAs, readsLike, type Validations } from './validations.js';
 
@@ -21,7 +20,7 @@ export const labelOf = ({ name, depth }: Field): string => `${depth} ${name}`;
 
 export function namesOf(fields: readonly Field[]): FieldNames {
   const names = new Map<unknown, Set<string>>();
-  for (const { holder, name } of fields) getOrAdd(names, holder, () => new Set()).add(name);
+  for (const { holder, name } of fields) names.getOrInsertComputed(holder, () => new Set()).add(name);
   return names;
 }
 

@@ -2,7 +2,6 @@
 // responding to it cost a member more than replicating it does, so this also helps writes.
 
 import { KVService, type RangeRequestInit, type TxnRequestInit } from '../../../proto/gen/rpc.js';
-import { getOrAdd } from '../../collections.js';
 import { Code, clientErrors, type RpcError } from '../../errors.js';
 import { ReplicaBalancer } from '../../replica-balancer.js';
 import type { ClientEnvironment } from '../base/environment.js';
@@ -58,7 +57,7 @@ export class Spreading {
   read(attempt: Attempt): Promise<Served> | undefined {
     if (attempt.path !== KVService.range.path || !isOneKey(attempt.request as Span)) return undefined;
     const partition = this.#routes.partitionOf(attempt.key);
-    const balancer = getOrAdd(this.#gets, partition, this.#newBalancer);
+    const balancer = this.#gets.getOrInsertComputed(partition, this.#newBalancer);
     const isLoaded = balancer.atLeader >= SPREAD_FROM.gets || balancer.leaderQueueMs >= SPREAD_FROM.queueMs;
     return balancer.send(isLoaded ? this.#followersOf(partition) : [], (to) => sendTo(attempt, to));
   }
@@ -67,7 +66,7 @@ export class Spreading {
   write(attempt: Attempt): Promise<Served> | undefined {
     const partition = this.#routes.partitionOf(attempt.key);
     if (!this.#spreadsWrites || !this.#isSmallWrite(attempt, partition)) return undefined;
-    const balancer = getOrAdd(this.#writes, partition, this.#newBalancer);
+    const balancer = this.#writes.getOrInsertComputed(partition, this.#newBalancer);
     let atFollower: { failure?: RpcError } | undefined;
     const send = (to: Endpoint | undefined): Promise<Served> => {
       if (atFollower !== undefined)

@@ -220,8 +220,7 @@ export class KeepAlives {
     this.#schedule(kept, RENEWAL_TIMEOUT_OF_TTL);
     kept.sentAtMs = this.#connection.environment.nowMs();
     const { lease } = kept.lease;
-    const before = sent.get(lease) ?? [];
-    sent.set(lease, before);
+    const before = sent.getOrInsertComputed(lease, () => []);
     carried.add(kept);
     before.push({ kept, atMs: kept.sentAtMs });
     stream.renew(kept.lease);

@@ -8,7 +8,6 @@ import {
   SpaceReserve,
 } from '../../../proto/gen/rpc.js';
 import { LEASE_HOME } from '../../../proto/metadata.js';
-import { getOrAdd } from '../../collections.js';
 import { Code, clientErrors, errors, RpcError } from '../../errors.js';
 import {
   bytes,
@@ -273,7 +272,7 @@ export class Leases {
   }
 
   #leastLoaded(line: RenewalLine): KeepAlives {
-    const all = getOrAdd(this.#keepAlives, line, () => []);
+    const all = this.#keepAlives.getOrInsertComputed(line, () => []);
     if (all.length < STREAMS_MAX && all.every(({ size }) => size > 0)) all.push(new KeepAlives(this.#connection, line));
     return all.reduce((least, other) => (other.size < least.size ? other : least));
   }

@@ -146,8 +146,7 @@ export class Candidates {
   /** Throws FAILED_PRECONDITION if the session already holds or waits for the name. */
   #claim(candidacy: Wish): Place {
     const { session, name, admission } = candidacy;
-    const places = placesBySession.get(session) ?? new Map<string, Place>();
-    placesBySession.set(session, places);
+    const places = placesBySession.getOrInsertComputed(session, () => new Map<string, Place>());
     if (places.has(this.#absoluteName(name))) {
       throw clientErrors.alreadyQueued(Buffer.from(name).toString());
     }

@@ -108,8 +108,7 @@ export class LateWrites {
    */
   async #remove(late: Candidate, session: Session): Promise<void> {
     const id = nameOf(late.key);
-    const doomed = this.#doomed.get(id) ?? new Set();
-    this.#doomed.set(id, doomed.add(late.token));
+    this.#doomed.getOrInsertComputed(id, () => new Set()).add(late.token);
     await this.#owner.remove(late, session);
   }
 }

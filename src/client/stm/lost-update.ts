@@ -5,7 +5,6 @@
 // task's step therefore counts the reads that start from it, as those of its helpers do.
 
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { getOrAdd } from '../../collections.js';
 
 /** A read or a write of one key, or the state of a task that has done neither. */
 class Step {
@@ -151,7 +150,7 @@ export class LostUpdates {
   }
 
   #keyOf(name: string): Key {
-    return getOrAdd(this.#keys, name, () => {
+    return this.#keys.getOrInsertComputed(name, () => {
       const [start, all] = [new Step(0), new Step(0)];
       return {
         index: this.#keys.size + 1,

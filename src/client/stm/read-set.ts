@@ -2,7 +2,6 @@
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { CompareInit } from '../../../proto/gen/rpc.js';
-import { getOrAdd } from '../../collections.js';
 import { withEither } from '../base/cancellation.js';
 import type { CallOptions } from '../connection/options.js';
 import type { Kv } from '../kv/kv.js';
@@ -54,7 +53,7 @@ export class ReadSet {
 
   /** Adds a comparison whose failure is a conflict, once for each `label`. */
   expect(label: string, comparison: () => CompareInit): void {
-    getOrAdd(this.#expected, label, comparison);
+    this.#expected.getOrInsertComputed(label, comparison);
   }
 
   /** The comparisons that hold while no entry has changed. */

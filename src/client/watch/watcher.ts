@@ -93,10 +93,10 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   /** The loops that wait for a batch. If there are several, each batch goes to one of them. */
   readonly #waiting: (() => void)[] = [];
   #pieces: Event[] = [];
-  #confirm: (() => void) | undefined;
+  readonly #confirmed = Promise.withResolvers<void>();
   #finished: (() => void) | undefined;
   /** Resolves when the server has confirmed the watch, so that it sees all later changes, or when the watch ends. */
-  readonly ready: Promise<void>;
+  readonly ready: Promise<void> = this.#confirmed.promise;
   /** Whether it gets the responses to the stream's progress requests. A process with thousands of watches cannot wake them all. @internal */
   wantsProgress = (): boolean => true;
 
@@ -105,9 +105,6 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     this.#owner = owner;
     this.request = request;
     this.#nextRevision = request.startRevision ?? 0;
-    this.ready = new Promise((resolve) => {
-      this.#confirm = resolve;
-    });
   }
 
   /** The revision at which the watch resumes if its stream is lost, or 0 if that is not known yet. */
@@ -144,7 +141,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     const revision = response.header?.revision ?? 0;
     if (response.created && !response.canceled) {
       if (this.#nextRevision <= 0) this.#nextRevision = revision + 1;
-      this.#confirm?.();
+      this.#confirmed.resolve();
     }
     if (response.canceled) {
       this.finish(cancelError(response));
@@ -251,7 +248,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     this.#finished = undefined;
     this.#pieces = [];
     if (reason === 'closed' || reason instanceof WatchRestoredError) this.#queue = [];
-    this.#confirm?.();
+    this.#confirmed.resolve();
     this.#wake();
   }
 

@@ -2,7 +2,6 @@
 
 import { CorruptionError, DAMAGE_REMEDY, errors, InvariantViolation, invariant } from '../../errors.js';
 import type { DiskLog } from '../../runtime/ports.js';
-import { isError } from '../../value-kinds.js';
 import { batchAt, bytesOf, encodeBatch } from './batch.js';
 import type { LogFile, LogFolder, UsedFile } from './log-files.js';
 import { checkLengths, type Found, findBatches } from './recovery.js';
@@ -131,7 +130,7 @@ class FileLog implements DiskLog {
   readonly #fail =
     (done: Done) =>
     (error: unknown): void => {
-      this.#failure ??= isError(error) ? error : new InvariantViolation(String(error));
+      this.#failure ??= Error.isError(error) ? error : new InvariantViolation(String(error));
       done(this.#failure);
       this.#endRetiring(this.#failure);
     };

@@ -1,7 +1,7 @@
 // Decides which stored keys a mass deletion has already deleted for readers and commands (deletion-sweep.ts).
 
 import { toName } from '../../bytes.js';
-import { firstIndex, getOrAdd } from '../../collections.js';
+import { firstIndex } from '../../collections.js';
 import { limits } from '../../limits.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import { type Interval, NO_END, overlapsAny } from '../format/key-range.js';
@@ -155,7 +155,7 @@ export class PendingDeletions {
   /** Records that a key was put with a lease. */
   attached(id: bigint, name: string): void {
     for (const one of this.all)
-      if (one.isRange && one.covers(name)) getOrAdd(one.attachedSince, id, () => new Set()).add(name);
+      if (one.isRange && one.covers(name)) one.attachedSince.getOrInsertComputed(id, () => new Set()).add(name);
   }
 
   /** The keys in deleted ranges that have been put with this lease since. They may have lost it again. */

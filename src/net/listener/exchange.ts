@@ -26,10 +26,8 @@ export class Exchange {
   readonly #carrier: Pick<Carrier, 'fail'>;
   readonly #closes: (() => void)[] = [];
   readonly #stops: ((isLast: boolean) => void)[] = [];
-  #resolve: () => void = () => {};
-  readonly over = new Promise<void>((resolve) => {
-    this.#resolve = resolve;
-  });
+  readonly #over = Promise.withResolvers<void>();
+  readonly over = this.#over.promise;
   isOver = false;
 
   constructor(carrier: Pick<Carrier, 'fail'>) {
@@ -48,7 +46,7 @@ export class Exchange {
     if (this.isOver) return;
     this.isOver = true;
     if (!isAnswered) for (const fn of this.#closes) this.#guard(fn);
-    this.#resolve();
+    this.#over.resolve();
   }
 
   stop(isLast: boolean): void {

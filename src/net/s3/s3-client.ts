@@ -9,7 +9,6 @@ import type { Timers } from '../../runtime/ports.js';
 import { backoffMs } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { escapeControlCharacters } from '../../terminal-text.js';
-import { isError } from '../../value-kinds.js';
 import type { CredentialSource, S3Credentials } from './credentials.js';
 import type { HttpResponse, Transport } from './transport.js';
 
@@ -141,7 +140,7 @@ export class S3Client {
       signal.throwIfAborted();
       let problem: string;
       let isThrottled = false;
-      if (isError(response)) problem = response.message || String(response.code);
+      if (Error.isError(response)) problem = response.message || String(response.code);
       else {
         const { status, body } = response;
         // The completion of a multipart upload can fail after its status 200 has been sent.

@@ -1,7 +1,6 @@
 // What is kept of an open connection's certificates, and how they are judged again after a change of trust. The socket is not
 // asked again, because Node reports a chain only once, and leaks memory when it does (src/x509/peer-chain.ts).
 
-import { getOrAdd } from '../../collections.js';
 import { Certificate } from '../../x509/certificate.js';
 import type { Peer } from '../../x509/peer-chain.js';
 import type { TrustStore } from '../../x509/trust-store.js';
@@ -50,11 +49,11 @@ export class Verdicts {
     const { chain, purpose, trust, revocables } = connection;
     const revocation = this.#revoked.refusalOf(revocables);
     if (revocation !== undefined) return revocation;
-    const { refusals } = getOrAdd(this.#known, trust, () => ({
+    const { refusals } = this.#known.getOrInsertComputed(trust, () => ({
       refusals: this.#trust.includes(trust) ? undefined : new Map<string, string>(),
     }));
     if (refusals === undefined) return undefined;
-    return getOrAdd(refusals, `${purpose} ${chain}`, () => this.#verify(connection) ?? '') || undefined;
+    return refusals.getOrInsertComputed(`${purpose} ${chain}`, () => this.#verify(connection) ?? '') || undefined;
   }
 
   #verify({ chain, purpose, isValidInOpenSsl, trust: before, atMs }: Admitted): string | undefined {

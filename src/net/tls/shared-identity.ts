@@ -1,7 +1,6 @@
 // One TlsIdentity for all users of a configuration. A listener that opens later, as after a repair, would otherwise load a
 // certificate that the others have refused, and the metrics would not describe the one in use.
 
-import { getOrAdd } from '../../collections.js';
 import type { TlsConfig } from '../../config.js';
 import { TlsIdentity } from './credentials.js';
 import type { Audience } from './faults.js';
@@ -14,7 +13,7 @@ export async function sharedIdentity(config: TlsConfig, audience: Audience): Pro
   // Auto TLS must be able to make its certificate again, because the data directory may have been emptied.
   if (config.selfMade !== undefined) known.delete(config);
   const identity = known.get(config) ?? (await TlsIdentity.open(config, audience));
-  return getOrAdd(known, config, () => identity);
+  return known.getOrInsertComputed(config, () => identity);
 }
 
 /** Undefined if nothing uses the configuration. */

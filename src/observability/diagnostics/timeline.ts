@@ -162,8 +162,7 @@ export class Timeline {
   #record(kind: EventKind, severity: Severity, text: string, memberId: bigint): void {
     if (text === '') return;
     const { runtime, config } = this.#services;
-    const events = this.#events.get(kind) ?? [];
-    this.#events.set(kind, events);
+    const events = this.#events.getOrInsertComputed(kind, () => []);
     const event = { timeMs: Math.round(runtime.clock.wallMs()), kind, severity, text, memberId, seenBy: [config.name] };
     if (events.push(event) > EVENTS_PER_KIND_MAX) events.shift();
   }

@@ -10,7 +10,6 @@ import {
   type TrafficResponse,
 } from '../../../proto/gen/usage.js';
 import { fromName, toName } from '../../bytes.js';
-import { getOrAdd } from '../../collections.js';
 import { groupOf, type Span } from './key-span.js';
 
 export type TrafficLists = Pick<TrafficResponse, 'total' | 'callers' | 'prefixes' | 'hotKeys'>;
@@ -111,7 +110,7 @@ class Rows {
 
   of(kind: number, name: string): Row {
     const id = `${kind}${name}`;
-    return getOrAdd(this.#rows, id, () => new Row());
+    return this.#rows.getOrInsertComputed(id, () => new Row());
   }
 
   largest(order: TrafficOrder, limit: number): { kind: number; name: string; row: Row }[] {

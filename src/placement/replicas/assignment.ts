@@ -1,6 +1,5 @@
 // Assigns the replicas of partitions to members. Pure.
 
-import { getOrAdd } from '../../collections.js';
 import { sortedIds } from '../../raft/conf-change.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import { type Allowance, AS_REQUESTED, Fill, SpaceLedger } from '../space/space-rule.js';
@@ -278,7 +277,7 @@ class SharedPartitions {
   readonly #counts = new Map<NodeId, Map<NodeId, number>>();
 
   #of(id: NodeId): Map<NodeId, number> {
-    return getOrAdd(this.#counts, id, () => new Map());
+    return this.#counts.getOrInsertComputed(id, () => new Map());
   }
 
   /** Records that `id` shares one partition more, or one fewer, with each of `others`. */

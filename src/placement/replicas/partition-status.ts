@@ -2,7 +2,6 @@
 // if there is none, from the partition's leader.
 
 import { Standing, StandingQuery, type StandingQueryInit } from '../../../proto/gen/remote.js';
-import { getOrAdd } from '../../collections.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
@@ -110,7 +109,7 @@ export class PartitionStatusCache {
   /** Call periodically to refresh the cache. `moving`: the configuration may be changing, so refresh more often. */
   poll(group: GroupHandle, moving: boolean): void {
     if (group.isHere) return void this.#cache.delete(group.id);
-    const cached = getOrAdd(this.#cache, group.id, () => ({
+    const cached = this.#cache.getOrInsertComputed(group.id, () => ({
       conf: NO_CONF,
       leader: 0n,
       size: NO_SIZE,

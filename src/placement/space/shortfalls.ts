@@ -1,7 +1,6 @@
 // Finds the replicas for which no member has space: now, or after the loss or removal of members. Pure.
 
 import type { SpaceNeed, SpaceNeeds } from '../../../proto/gen/diagnostics.js';
-import { getOrAdd } from '../../collections.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import { crowdingOf, lowest } from '../replicas/assignment.js';
 import { type PlannerView, placesFor, targetsOf } from '../replicas/planner.js';
@@ -77,7 +76,7 @@ export function spaceNeedsOf(view: PlannerView): SpaceNeeds[] {
   const running = view.places.filter(({ down }) => !down);
   const zones = new Map<string, NodeId[]>();
   for (const { id, region, zone } of running.filter((place) => place.zone !== ''))
-    getOrAdd(zones, region === undefined ? zone : `${region}/${zone}`, (): NodeId[] => []).push(id);
+    zones.getOrInsertComputed(region === undefined ? zone : `${region}/${zone}`, (): NodeId[] => []).push(id);
   const losses = [
     ...running.map(({ id }) => ({ zone: '', lost: [id] })),
     ...Array.from(zones, ([zone, lost]) => ({ zone, lost })).filter(({ lost }) => lost.length > 1),

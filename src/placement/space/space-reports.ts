@@ -3,7 +3,6 @@
 
 import { SpaceReport } from '../../../proto/gen/peer.js';
 import { EMPTY } from '../../../proto/wire.js';
-import { getOrAdd } from '../../collections.js';
 import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
@@ -67,7 +66,7 @@ export class SpaceReports {
 
   /** Asks a member for a current report. Resolves to whether one has arrived. */
   refresh(id: NodeId): Promise<boolean> {
-    return getOrAdd(this.#queries, id, () =>
+    return this.#queries.getOrInsertComputed(id, () =>
       this.#query(id)
         .catch(() => false)
         .finally(() => this.#queries.delete(id)),

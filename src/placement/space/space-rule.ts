@@ -2,7 +2,6 @@
 // (docs/design/partitions.md). Pure.
 
 import { bytesText } from '../../bytes.js';
-import { getOrAdd } from '../../collections.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { countedCopies } from '../../mvcc/eval/request-checks.js';
@@ -151,7 +150,7 @@ export class SpaceLedger {
   addUnplaced(id: NodeId, partition: number): void {
     if (this.#held.get(id)?.has(partition)) return;
     this.add(id, partition);
-    getOrAdd(this.#unplaced, id, () => new Set()).add(partition);
+    this.#unplaced.getOrInsertComputed(id, () => new Set()).add(partition);
   }
 
   remove(id: NodeId, partition: number): void {

@@ -5,7 +5,6 @@ import { isUtf8 } from 'node:buffer';
 import type { RoutingRule } from '../../../proto/gen/hexkeep.js';
 import { SLOTS, SlotMap } from '../../../proto/slots.js';
 import { fromName, toName } from '../../bytes.js';
-import { getOrAdd } from '../../collections.js';
 import { limits } from '../../limits.js';
 import { escapeControlCharacters } from '../../terminal-text.js';
 import { ruleProblem } from '../routing/routing-rules.js';
@@ -194,7 +193,7 @@ function dividingRule(
     const byPrefix = new Map<string, WeightedKey[]>();
     for (const one of keys) {
       const name = toName(one.key.subarray(0, one.key.indexOf(SLASH, length) + 1));
-      if (name !== '') getOrAdd(byPrefix, name, () => []).push(one);
+      if (name !== '') byPrefix.getOrInsertComputed(name, () => []).push(one);
     }
     // A prefix with less than half of the load is not what keeps the partition from being divided.
     const weightMin = weightOf(load) / 2;

@@ -1,7 +1,6 @@
 // Samples the size and the write rate of every partition, on the system group's leader.
 
 import { AlarmType } from '../../../proto/gen/rpc.js';
-import { getOrAdd } from '../../collections.js';
 import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
@@ -81,7 +80,7 @@ export class LoadSampler {
     const key = JSON.stringify([replicationFactor, places.map(({ id, zone, region }) => [`${id}`, zone, region])]);
     if (key !== this.#layouts.key) this.#layouts = { key, replicas: new Map() };
     const { replicas } = this.#layouts;
-    return (count) => getOrAdd(replicas, count, () => replicasPerMember(places, replicationFactor, count));
+    return (count) => replicas.getOrInsertComputed(count, () => replicasPerMember(places, replicationFactor, count));
   }
 
   async #loadOf(group: GroupHandle, busy: Map<NodeId, number>): Promise<PartitionLoad | undefined> {

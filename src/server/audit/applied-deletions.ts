@@ -59,8 +59,7 @@ const revisionOf = (response: unknown): number => decoded(LeaseRevokeResponse, r
 /** Adds an empty list to the set under `key`. Returns the list, and a function that removes it. */
 function register<Key, Item>(lists: Map<Key, Set<Item[]>>, key: Key): readonly [list: Item[], remove: () => void] {
   const list: Item[] = [];
-  const all = lists.get(key) ?? new Set();
-  lists.set(key, all.add(list));
+  const all = lists.getOrInsertComputed(key, () => new Set()).add(list);
   return [list, () => void (all.delete(list) && all.size === 0 && lists.delete(key))];
 }
 

@@ -3,7 +3,6 @@
 import { ValueSizesQuery } from '../../../proto/gen/remote.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
-import { getOrAdd } from '../../collections.js';
 import { features, isEnabled } from '../../features.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { fromOneReplica, localOrRemote, ReplicaView } from '../../multiraft/remote/replica-view.js';
@@ -33,7 +32,7 @@ export function serveValueSizes(group: GroupHandle): void {
 export async function readValueSizes(router: Router, all: readonly Uint8Array[]): Promise<Map<string, number>> {
   const byGroup = new Map<GroupHandle, Uint8Array[]>();
   for (const key of all)
-    for (const group of router.routes.forRange(key, EMPTY)) getOrAdd(byGroup, group, () => []).push(key);
+    for (const group of router.routes.forRange(key, EMPTY)) byGroup.getOrInsertComputed(group, () => []).push(key);
   const found = new Map<string, number>();
   const read = async ([group, keys]: [GroupHandle, Uint8Array[]]): Promise<void> => {
     const atLeader = async (): Promise<readonly number[]> => {

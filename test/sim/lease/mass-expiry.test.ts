@@ -7,7 +7,6 @@ import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { withLimits } from '../../../jepsen-lite/sim/tight-limits.js';
 import { toName } from '../../../src/bytes.js';
 import { type Client, op } from '../../../src/client/index.js';
-import { getOrAdd } from '../../../src/collections.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { seeds } from '../../support/seeds.js';
 
@@ -54,7 +53,7 @@ class Deletions {
 
   #add(instant: string, key: Uint8Array, revision: number): void {
     this.#keysAtOnce.set(instant, (this.#keysAtOnce.get(instant) ?? 0) + 1);
-    getOrAdd(this.revisions, BigInt(toName(key).split('-')[1] as string), () => new Set()).add(revision);
+    this.revisions.getOrInsertComputed(BigInt(toName(key).split('-')[1] as string), () => new Set()).add(revision);
   }
 
   get keysAtOnceMax(): number {

@@ -2,7 +2,6 @@
 
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
-import { getOrAdd } from '../../../src/collections.js';
 
 const LEASES = 12;
 const CALL_MS = 10_000;
@@ -24,7 +23,8 @@ it.each([
   const read = async (): Promise<void> => {
     let left = puts.length;
     for await (const { events } of watch.prefix('', { startRevision: written + 1, prevKv: true })) {
-      for (const event of events) getOrAdd(deleted, event.kv!.modRevision, () => []).push(`${event.prevKv?.value}`);
+      for (const event of events)
+        deleted.getOrInsertComputed(event.kv!.modRevision, () => []).push(`${event.prevKv?.value}`);
       left -= events.length;
       if (left === 0) return;
     }

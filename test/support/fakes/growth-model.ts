@@ -2,7 +2,6 @@
 // The growth planner, the choice of slots and the replica planner are the real ones.
 
 import { SLOTS } from '../../../proto/slots.js';
-import { getOrAdd } from '../../../src/collections.js';
 import { type Place, replicasPerMember } from '../../../src/placement/replicas/assignment.js';
 import { targetsOf } from '../../../src/placement/replicas/planner.js';
 import { Fill, type StoredSize } from '../../../src/placement/space/space-rule.js';
@@ -134,7 +133,7 @@ export class GrowthModel {
       partitions,
       partitionsMax: PARTITIONS_MAX,
       replicasPerMember: (count) =>
-        getOrAdd(layouts, `${[places.length, this.#zones, factor, count]}`, () =>
+        layouts.getOrInsertComputed(`${[places.length, this.#zones, factor, count]}`, () =>
           replicasPerMember(places, factor, count),
         ),
       quotaBytes: QUOTA,
@@ -163,7 +162,7 @@ export class GrowthModel {
 
   #move({ partitions }: ClusterLoad, slots: readonly Slot[], to: number): void {
     const { voters } = partitions.find(({ number }) => number === to) as PartitionLoad;
-    getOrAdd(this.groups, to, () => ({ voters, history: 0, copies: 0 }));
+    this.groups.getOrInsertComputed(to, () => ({ voters, history: 0, copies: 0 }));
     for (const slot of slots) {
       (this.groups.get(slot.partition) as Group).copies += slot.bytes;
       slot.partition = to;

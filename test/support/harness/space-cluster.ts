@@ -5,7 +5,6 @@ import { peerUrlOf, SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { DiagnosticsService } from '../../../proto/gen/diagnostics.js';
 import { ClusterService } from '../../../proto/gen/rpc.js';
 import type { Client } from '../../../src/client/index.js';
-import { getOrAdd } from '../../../src/collections.js';
 import type { NodeConfig } from '../../../src/config.js';
 import type { NodeServices } from '../../../src/kv/node-services.js';
 import { limits } from '../../../src/limits.js';
@@ -68,7 +67,7 @@ export class SpaceCluster {
   }
 
   client(name = this.running[0] ?? ''): Client {
-    return getOrAdd(this.#clients, name, () =>
+    return this.#clients.getOrInsertComputed(name, () =>
       this.cluster.client('c', { endpoints: [`${name}:2379`], callTimeoutMs: 20_000 }),
     );
   }

@@ -115,10 +115,7 @@ function typedWatch(words: readonly string[], env: WatchEnvironment): { target: 
 async function interactive(context: Context, env: WatchEnvironment): Promise<void> {
   const client = await context.client();
   let last: Watcher | undefined;
-  let fail: (error: unknown) => void = () => undefined;
-  const failed = new Promise<never>((_resolve, reject) => {
-    fail = reject;
-  });
+  const { promise: failed, reject: fail } = Promise.withResolvers<never>();
   const lines = new LineReader();
   for (;;) {
     const line = await Promise.race([lines.next(), failed]);

@@ -78,7 +78,7 @@ async function writeSnapshot(
 
 /** Errors name the copies, which the operator does not know. */
 function withOriginalPaths(error: unknown, originals: ReadonlyMap<string, string>): unknown {
-  if (error instanceof Error)
+  if (Error.isError(error))
     for (const [copy, original] of originals) error.message = error.message.replaceAll(copy, () => original);
   return error;
 }

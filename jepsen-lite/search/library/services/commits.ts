@@ -2,7 +2,6 @@
 // methods one after another at its revision.
 
 import assert from 'node:assert/strict';
-import { getOrAdd } from '../../../../src/collections.js';
 import type { Change } from '../history.js';
 import type { Commit, EraChange, Histories } from './history-types.js';
 import { checkCoins, checkPeek } from './reads.js';
@@ -217,7 +216,7 @@ class Replay {
 /** Returns the runs that the history after `era` restores has committed. Throws at the first anomaly. */
 export function checkCommits(records: Records, histories: Histories, era: number): ReadonlyMap<Run, Commit> {
   const revisions = new Map<number, EraChange[]>();
-  for (const change of histories[era] ?? []) getOrAdd(revisions, change.revision, () => []).push(change);
+  for (const change of histories[era] ?? []) revisions.getOrInsertComputed(change.revision, () => []).push(change);
   const replay = new Replay(records, histories);
   for (const [revision, changes] of revisions) replay.apply(revision, changes);
   replay.sends.checkAcknowledgements(era);

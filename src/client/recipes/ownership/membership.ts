@@ -242,12 +242,10 @@ export class Membership {
     if (this.#ended !== undefined) return this.#ended;
     const { connection, layout, session } = this.#context;
     // Abort listeners may call this method again, so the promise is stored before any of them runs.
-    let close: (handlers: Promise<void>) => void = () => {};
-    this.#ended = new Promise<void>((resolve) => {
-      close = resolve;
-    }).then(() => session.close());
+    const handlers = Promise.withResolvers<void>();
+    this.#ended = handlers.promise.then(() => session.close());
     this.#ending.abort(reason);
-    close(this.holdings.stop(reason));
+    handlers.resolve(this.holdings.stop(reason));
     // Without the worker's key, each resource moves as soon as its own handler returns. If the deletion fails, they all
     // move when the session is closed.
     const leave = { success: [op.delete(layout.worker(this.#id))] };

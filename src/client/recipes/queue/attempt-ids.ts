@@ -1,6 +1,5 @@
 // What one attempt of `atomically` does with the IDs of jobs. A server refuses a transaction that writes a key twice.
 
-import { getOrAdd } from '../../../collections.js';
 import { nameOf } from '../../base/bytes.js';
 import type { StmAttempt } from '../../stm/stm.js';
 import type { Space } from '../shared/space.js';
@@ -16,7 +15,6 @@ export interface IdUse {
 const usesByAttempt = new WeakMap<StmAttempt, Map<string, IdUse>>();
 
 export function useOf(attempt: StmAttempt, space: Space, id: string): IdUse {
-  const uses = usesByAttempt.get(attempt) ?? new Map<string, IdUse>();
-  usesByAttempt.set(attempt, uses);
-  return getOrAdd(uses, nameOf(space.key(HELD, id)), () => ({ isEnqueued: false }));
+  const uses = usesByAttempt.getOrInsertComputed(attempt, () => new Map<string, IdUse>());
+  return uses.getOrInsertComputed(nameOf(space.key(HELD, id)), () => ({ isEnqueued: false }));
 }

@@ -1,6 +1,5 @@
 // Finds out, as a read of an attempt, whether the attempt may start a saga with an ID.
 
-import { getOrAdd } from '../../../collections.js';
 import { nameOf } from '../../base/bytes.js';
 import { when } from '../../kv/txn.js';
 import { internalsOf } from '../../stm/internals.js';
@@ -14,7 +13,7 @@ const startedByAttempt = new WeakMap<StmAttempt, Set<string>>();
 /** Returns false if the attempt starts a saga with this ID already. The server refuses a second put of its record. */
 export function noteStart(attempt: StmAttempt, space: Space, id: string): boolean {
   const name = nameOf(recordKey(space, id));
-  const started = getOrAdd(startedByAttempt, attempt, () => new Set<string>());
+  const started = startedByAttempt.getOrInsertComputed(attempt, () => new Set<string>());
   if (started.has(name)) return false;
   started.add(name);
   return true;

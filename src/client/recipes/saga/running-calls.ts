@@ -5,7 +5,6 @@
 // deletes when the call ends. The key has no lease, because a call can outlast the session of its worker.
 
 import { type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
-import { getOrAdd } from '../../../collections.js';
 import { prefixEnd } from '../../base/bytes.js';
 import type { ClientEnvironment } from '../../base/environment.js';
 import { persistently } from '../../base/timing.js';
@@ -45,12 +44,12 @@ export class RunningCalls {
     this.#space = space;
     this.#job = job;
     this.#saga = saga;
-    this.#process = getOrAdd(processes, space.environment, () => new Map());
+    this.#process = processes.getOrInsertComputed(space.environment, () => new Map());
   }
 
   /** Counts `result` as a running call until it settles. */
   track(stepIndex: number, result: Promise<unknown>): void {
-    const calls = getOrAdd(this.#process, this.#saga, () => new Set<RunningCall>());
+    const calls = this.#process.getOrInsertComputed(this.#saga, () => new Set<RunningCall>());
     const remove = (): void => {
       calls.delete(call);
       if (calls.size === 0) this.#process.delete(this.#saga);

@@ -4,7 +4,6 @@ import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { SpaceReserve, type TxnRequestInit, type TxnResponse } from '../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../errors/service.js';
 import { Code, clientErrors, errors, RpcError } from '../../../errors.js';
-import { isError } from '../../../value-kinds.js';
 import { messageOf } from '../../base/callbacks.js';
 import { unlessAborted, whenAborted, withCancellation } from '../../base/cancellation.js';
 import type { ClientTimer } from '../../base/environment.js';
@@ -246,7 +245,7 @@ export class Caller {
     }
     // The result of a process that was paused for so long may have expired.
     if (environment.nowMs() - beganMs >= RESULT_SECONDS * 1_000) throw this.#unknown(pending, ending, undefined);
-    if (isError(answer)) throw answer;
+    if (Error.isError(answer)) throw answer;
     return answer;
   }
 

@@ -1,6 +1,5 @@
 // The leases with which calls and results expire.
 
-import { getOrAdd } from '../../../collections.js';
 import { errors } from '../../../errors.js';
 import type { Connection } from '../../connection/connection.js';
 import { storedKey } from '../../connection/namespace.js';
@@ -26,7 +25,7 @@ export class Expiry {
   lease(seconds: number): Promise<bigint> {
     const lifetime = { seconds: Math.ceil(seconds / STEP_SECONDS) * STEP_SECONDS, sharedSeconds: SHARED_SECONDS };
     const create = (): LeasePool => new LeasePool(this.#connection, this.#home, lifetime);
-    return getOrAdd(this.#poolsBySeconds, lifetime.seconds, create).lease();
+    return this.#poolsBySeconds.getOrInsertComputed(lifetime.seconds, create).lease();
   }
 
   /** Returns whether `error` says that a lease was revoked or lost in a restore. Later keys then get new ones. */

@@ -1,7 +1,6 @@
 // The committed state, the waiting calls and the timers of one cell, as of one revision.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import { getOrAdd } from '../../../collections.js';
 import { nameOf } from '../../base/bytes.js';
 import type { CacheChange } from '../../watch/near-cache.js';
 import type { CellKeys } from './protocol.js';
@@ -73,7 +72,7 @@ export class Memory {
         ? name.slice(0, name.indexOf('/', this.#state.length) + 1)
         : [this.#calls, this.#timers].find((one) => name.startsWith(one));
       if (prefix === undefined || name === prefix) continue;
-      const table = getOrAdd(this.#tables, prefix, () => new Map<string, KeyValue>());
+      const table = this.#tables.getOrInsertComputed(prefix, () => new Map<string, KeyValue>());
       const old = table.get(name);
       if (old?.createRevision !== kv?.createRevision) table.delete(name);
       if (kv !== undefined) table.set(name, kv);

@@ -1,6 +1,5 @@
 // The first argument of the methods of one commit: the collections of their cell, and their ways to other cells.
 
-import { getOrAdd } from '../../../collections.js';
 import { check } from '../../base/arguments.js';
 import { unlessAborted } from '../../base/cancellation.js';
 import { AttemptCollection } from '../../collection/attempt.js';
@@ -64,7 +63,7 @@ export class MethodContexts {
 
   async #misplacedIn(keys: CellKeys, signal: AbortSignal): Promise<Misplaced> {
     if (keys === this.#memory.keys) return this.#misplaced;
-    return getOrAdd(this.#checks, keys.cell, () => this.#serving.places.ofOther(keys, signal));
+    return this.#checks.getOrInsertComputed(keys.cell, () => this.#serving.places.ofOther(keys, signal));
   }
 
   of({ tx, now }: Run, { send, timers }: RunOutput, signal: AbortSignal): object {
@@ -149,7 +148,7 @@ export class MethodContexts {
       const { kvs, header } = await this.#serving.kv.prefix(keys.state, { signal });
       return new Memory(keys, kvs, header?.revision ?? 0);
     };
-    const memory = await getOrAdd(this.#neighbours, cell, load);
+    const memory = await this.#neighbours.getOrInsertComputed(cell, load);
     return this.#collections(tx, memory, await this.#misplacedIn(keys, signal));
   }
 }

@@ -2,7 +2,6 @@
 // See report.ts.
 
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
-import { getOrAdd } from '../../../collections.js';
 import { Code, RpcError } from '../../../errors.js';
 import { pause } from '../../base/timing.js';
 import { op, when } from '../../kv/txn.js';
@@ -60,7 +59,7 @@ export class CallReporter {
     const { ended, failures } = this.#current;
     ended.set(cell, (ended.get(cell) ?? 0) + 1);
     const kind = failureOf(call);
-    if (kind !== undefined) getOrAdd(failures, cell, () => ({ ...NO_CALLS.failures }))[kind]++;
+    if (kind !== undefined) failures.getOrInsertComputed(cell, () => ({ ...NO_CALLS.failures }))[kind]++;
   }
 
   /** Ends the current period, and describes the recent ones. */

@@ -1,7 +1,6 @@
 // One watch of a cell's results, which all calls of a process to that cell share.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import { getOrAdd } from '../../../collections.js';
 import type { Watches } from '../../watch/watch.js';
 import type { Watcher } from '../../watch/watcher.js';
 
@@ -19,7 +18,7 @@ export class Results {
 
   /** Calls `listener` with each result that is stored at `key`. Returns a function that unsubscribes. */
   listen(key: string, listener: (result: KeyValue) => void): () => void {
-    const listeners = getOrAdd(this.#listeners, key, () => new Set()).add(listener);
+    const listeners = this.#listeners.getOrInsertComputed(key, () => new Set()).add(listener);
     return () => {
       listeners.delete(listener);
       if (listeners.size === 0) this.#listeners.delete(key);

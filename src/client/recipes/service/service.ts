@@ -1,6 +1,5 @@
 // A cell service: methods that run in the owner of each cell, and that any process can call. See docs/design/services.md.
 
-import { getOrAdd } from '../../../collections.js';
 import { Code, clientErrors, type RpcError } from '../../../errors.js';
 import { callback, check, checkOptions, refuseOptions, trailingOptions } from '../../base/arguments.js';
 import { callSafely, reporterOf } from '../../base/callbacks.js';
@@ -115,9 +114,8 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
   /** @deprecated Not part of the public API. */
   constructor(access: GroupAccess, closed: AbortSignal, definition: ReleasedDefinition) {
     const { connection, layout } = access;
-    const groups = groupsByConnection.get(connection) ?? new Map<string, Shared>();
-    groupsByConnection.set(connection, groups);
-    this.#calling = getOrAdd(groups, layout.group, () => sharedOf(access, closed));
+    const groups = groupsByConnection.getOrInsertComputed(connection, () => new Map<string, Shared>());
+    this.#calling = groups.getOrInsertComputed(layout.group, () => sharedOf(access, closed));
     this.#definition = { methodNames: new Map(), queries: new Map(), ...definition };
   }
 
@@ -200,7 +198,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
     if (closed.aborted) throw unsentError(cell, request, clientErrors.closed());
     admitDirectWrite();
     const open = (): Caller => new Caller(this.#calling, keysOf(layout, cell), () => callers.delete(cell));
-    const caller = getOrAdd(callers, cell, open);
+    const caller = callers.getOrInsertComputed(cell, open);
     const result = traceCall(this.#calling, 'call', [cell, method], request, (sent) => caller.call(sent));
     return await explainingDenial(this.#calling, result, true);
   }

@@ -3,7 +3,6 @@
 // Workers report their failures, long waits and dead letters. A worker that is paused or blocked cannot, one of release 0.5.0
 // ignores sends and timers, and a cell may have no owner. So what waits in some cells is also read from the store.
 
-import { getOrAdd } from '../../../collections.js';
 import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
 import type { Layout } from '../ownership/layout.js';
 import { decodeWorker } from '../ownership/records.js';
@@ -60,10 +59,15 @@ export const cellsWithDeadLetters = ({ cells }: ServiceStatus): CellStatus[] =>
  * show that. A cell without a load has just been added, probably by a call.
  */
 function cellsToProbe(resources: readonly ResourceStatus[]): string[] {
-  const turns = new Map<string | undefined, { next: number }>();
+  const turns = new Map<string | undefined, number>();
+  const takeTurn = (owner: string | undefined): number => {
+    const turn = turns.get(owner) ?? 0;
+    turns.set(owner, turn + 1);
+    return turn;
+  };
   return resources
     .toSorted((a, b) => (b.load ?? Number.MAX_VALUE) - (a.load ?? Number.MAX_VALUE))
-    .map(({ id, owner }) => ({ id, turn: getOrAdd(turns, owner?.name, () => ({ next: 0 })).next++ }))
+    .map(({ id, owner }) => ({ id, turn: takeTurn(owner?.name) }))
     .sort((a, b) => a.turn - b.turn)
     .slice(0, PROBED_CELLS_MAX)
     .map(({ id }) => id);

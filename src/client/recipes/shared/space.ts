@@ -2,7 +2,6 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { SpaceReserve } from '../../../../proto/gen/rpc.js';
-import { getOrAdd } from '../../../collections.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
 import { check, prefixName } from '../../base/arguments.js';
 import { jsonOf, nameOf, prefixRange, toBytes } from '../../base/bytes.js';
@@ -47,10 +46,9 @@ export function perQueue<T>(): (space: Space, variant: string, create: () => T) 
   const byClient = new WeakMap<Connection, Map<string, T>>();
   return (space, variant, create) => {
     const client = rootOf(space.connection);
-    const objects = byClient.get(client) ?? new Map<string, T>();
-    byClient.set(client, objects);
+    const objects = byClient.getOrInsertComputed(client, () => new Map<string, T>());
     if (objects.size > SHARED_OBJECTS_MAX) objects.clear();
-    return getOrAdd(objects, nameOf(space.key('', variant)), create);
+    return objects.getOrInsertComputed(nameOf(space.key('', variant)), create);
   };
 }
 

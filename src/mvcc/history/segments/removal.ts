@@ -7,7 +7,6 @@
 //
 // Invariant: the unmarked changes of a key are its newest ones, without gaps.
 
-import { getOrAdd } from '../../../collections.js';
 import { limits } from '../../../limits.js';
 import { type ChangeRef, isBefore, type Maintenance, type Position, type StoredChange } from '../history-types.js';
 import { deleteAnchor, isAnchor } from './anchors.js';
@@ -34,7 +33,7 @@ export async function removeFromSegments(
   const stepBytes = list.pace();
 
   const mark = (ref: ChangeRef, isMovedOut = false): void => {
-    getOrAdd(marks, list.all[indexOfSegment(list.all, ref)] as Segment, () => []).push(ref);
+    marks.getOrInsertComputed(list.all[indexOfSegment(list.all, ref)] as Segment, () => []).push(ref);
     marked++;
     if (isMovedOut) movedBytes += ref.bytes;
   };

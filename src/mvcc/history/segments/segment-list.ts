@@ -5,7 +5,6 @@
 // that created it has ended, so whatever a crash leaves after its last recorded block is never read.
 
 import { asBuffer, encodeDoubles } from '../../../bytes.js';
-import { getOrAdd } from '../../../collections.js';
 import { invariant } from '../../../errors.js';
 import type { StateBatch, StateGeneration } from '../../../storage/storage-types.js';
 import { batches } from '../../format/feed.js';
@@ -177,7 +176,7 @@ export class SegmentList {
     const recorded = new Set(this.dropped.length > 0 ? this.flushed : []);
     for (const segment of this.dropped.splice(0)) {
       invariant(!recorded.has(segment), `segment ${segment.id} is removed before its drop is flushed`);
-      getOrAdd(byReaders, this.readers.count(segment.id), () => []).push(segment);
+      byReaders.getOrInsertComputed(this.readers.count(segment.id), () => []).push(segment);
     }
     for (const [readers, segments] of byReaders) {
       const purged = this.#purge(segments, this.#orphans.splice(0)).catch(() => {});

@@ -1,6 +1,5 @@
 // Reads changes from a fixed list of segments. Their files stay on disk until the reader is closed.
 
-import { getOrAdd } from '../../../collections.js';
 import { limits } from '../../../limits.js';
 import type { BlockRun } from '../../../runtime/ports.js';
 import type { StateGeneration, StateSnapshot } from '../../../storage/storage-types.js';
@@ -153,7 +152,7 @@ export class SegmentReader implements HistoryReader, BlockSource {
     for (const ref of refs) {
       const segment = this.#segmentOf(ref);
       const number = segment.blockOf(ref);
-      const ofSegment = getOrAdd(slots, segment, () => new Map<number, Slot>());
+      const ofSegment = slots.getOrInsertComputed(segment, () => new Map<number, Slot>());
       if (!ofSegment.has(number)) {
         if (++count > limits.segmentReadBlocksMax) break;
         ofSegment.set(number, { number, block: undefined });

@@ -1,6 +1,5 @@
 // Copies of the state of cells, which watches keep up to date while they are in use.
 
-import { getOrAdd } from '../../../../collections.js';
 import { clientErrors } from '../../../../errors.js';
 import { whenAborted } from '../../../base/cancellation.js';
 import type { ClientTimer } from '../../../base/environment.js';
@@ -88,7 +87,7 @@ export class Copies {
   /** All who ask for a cell share its copy, and the request that loads it. */
   open(keys: CellKeys): Promise<Copy> {
     if (this.#closed.aborted) throw clientErrors.closed();
-    const entry = getOrAdd(this.#entries, keys.cell, () => this.#load(keys));
+    const entry = this.#entries.getOrInsertComputed(keys.cell, () => this.#load(keys));
     this.#used.add(keys.cell);
     this.#sweepLater();
     return entry.copy;
