@@ -41,7 +41,7 @@ async function buildRelease(commit: string, folder: string): Promise<void> {
   await run('tar', ['-x', '-f', archive, '-C', folder]);
   await compile(folder, folder);
   const install = ['ci', '--omit=dev', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
-  await run('npm', [...install, '--prefix', folder], { cwd: folder });
+  await run('npm', install, { cwd: folder });
 }
 
 /** Builds in this folder use the checkout's development dependencies, because it is inside the checkout. */
