@@ -54,7 +54,7 @@ export class Archive {
       restores: { primary },
     });
     const rescued = restoring('from the directories', site.epoch, () => rescue(site));
-    // docs/guide/standby.md: the promotion that follows such a restore would not outrank the lost cluster.
+    // docs/reference/standby.md: the promotion that follows such a restore would not outrank the lost cluster.
     const isPromoted = standbyOf !== undefined || saved.primary !== site;
     const isTooOld = isPromoted && (saved.epoch + 1 < epochMin || saved.epoch < rivalEpoch);
     const restored = isTooOld ? rescued : restoring(`of ${saved.name}`, saved.epoch, async () => saved, saved.primary);

@@ -71,7 +71,7 @@ export class PairChecks {
     };
     const learns = async (site: Site, rival: Site): Promise<boolean> =>
       (await knows(site, rival)) || ((await knows(rival, site)) && rival.reaches(site));
-    // docs/guide/standby.md: a restored cluster has no address of the other one, so it must be told.
+    // docs/reference/standby.md: a restored cluster has no address of the other one, so it must be told.
     const sites = [(await learns(active, other)) ? [active] : [], (await learns(other, active)) ? [other] : []].flat();
     await this.#expectSoon(async () => {
       for (const site of sites) {

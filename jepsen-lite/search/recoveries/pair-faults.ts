@@ -25,7 +25,7 @@ async function promoteRestored(pair: Pair): Promise<void> {
 /** The operator keeps the recovered cluster in charge, also if its volumes are from its time as a standby. */
 export function recoveryOfActive(pair: Pair, archive: Archive): Way {
   const { active, other, epochs } = pair;
-  // docs/guide/standby.md: on volumes from before a promotion, it would rank below the cluster that it has replaced.
+  // docs/reference/standby.md: on volumes from before a promotion, it would rank below the cluster that it has replaced.
   // An earlier restore may have lowered its own epoch.
   const epochMin = other.mayServe ? Math.max(...epochs.values()) : 0;
   const rivalEpoch = other.mayServe ? (epochs.get(other) ?? 0) : 0;

@@ -69,7 +69,7 @@ export class PairWays {
     const isAway = !other.isUp || active.isCutFrom(other);
     // A crash may end a session with a grace period.
     const mayCrash = !apps.hasGrace;
-    // docs/guide/standby.md: a standby that has gone back to before a promotion does not outrank its source.
+    // docs/reference/standby.md: a standby that has gone back to before a promotion does not outrank its source.
     const hasMissedPromotion = other.epoch < active.epoch;
     return [
       [5, follows, () => switchover(pair)],

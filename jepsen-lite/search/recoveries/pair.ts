@@ -60,7 +60,7 @@ export class Pair {
     [this.active, this.other] = sites;
   }
 
-  /** docs/guide/standby.md: a new client that reaches only a lost or emptied cluster uses it. */
+  /** docs/reference/standby.md: a new client that reaches only a lost or emptied cluster uses it. */
   get otherMayMislead(): boolean {
     return this.other.mayServe && !this.other.isDetached && !this.otherIsCopy;
   }

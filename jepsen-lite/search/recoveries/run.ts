@@ -208,7 +208,7 @@ class Run {
     const { rides } = this.#apps;
     const isAtRisk = this.#pair?.otherIs !== 'following' || this.#scene.chance(0.3);
     const refusal = isAtRisk ? await this.#apps.startLateClient(this.#drawStall()) : undefined;
-    // docs/guide/standby.md: it may not be able to tell which of two serving clusters the others use.
+    // docs/reference/standby.md: it may not be able to tell which of two serving clusters the others use.
     const mayRefuse = this.#pair?.other.isWritable === true && this.#pair.otherIs !== 'lost';
     this.#scene.expect(refusal === undefined || mayRefuse, `after ${after}, a new client cannot write: ${refusal}`);
     rides.failures.length = 0;
