@@ -4,7 +4,6 @@
 import { GetResults, Gets } from '../../proto/gen/remote.js';
 import { RangeRequest } from '../../proto/gen/rpc.js';
 import { Code, errors, RpcError } from '../errors.js';
-import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { hasCorruptAlarm } from '../mvcc/apply/corrupt-alarm.js';
@@ -57,7 +56,6 @@ export class ForwardedGets {
   ): ReadBatch<RangeRequest, GetResults> | undefined {
     if (!isSingle(request.rangeEnd) || hasFilters(request) || request.key.length > limits.largeMessageBytes)
       return undefined;
-    if (!isEnabled(this.#services.router.system.store, features.batchedGets)) return undefined;
     if (this.#pausedUntilMs !== undefined && this.#nowMs() < this.#pausedUntilMs) return undefined;
     this.#pausedUntilMs = undefined;
     return (isLinearizable ? this.#linearizable : this.#others).add(request, record);

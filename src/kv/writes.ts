@@ -16,7 +16,6 @@ import {
 } from '../../proto/gen/rpc.js';
 import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../proto/metadata.js';
 import { errors, invariant, type RpcError } from '../errors.js';
-import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { corruptionStopsWrites, fenceForWrite, hasTieAlarm } from '../mvcc/apply/corrupt-alarm.js';
@@ -354,7 +353,7 @@ export class Writes {
     const { store } = this.#services.router.system;
     const isOperators = (each: AlarmMember): boolean =>
       each.alarm === AlarmType.NOSPACE && store.originOf(each) !== AlarmOrigin.BY_MEMBER;
-    return isEnabled(store, features.spaceReserve) && !store.alarms.some(isOperators);
+    return !store.alarms.some(isOperators);
   }
 
   /** Throws the error of a write. If the leader of a partition elsewhere had no space, it first raises the alarm for it. */

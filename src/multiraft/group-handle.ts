@@ -69,29 +69,26 @@ export const PeerMethod = {
    */
   txnRead: 44,
   txnMove: 45,
-  /** To a prepared partition: store its final changes. Requires `features.stagedChanges`. */
+  /** To a prepared partition: store its final changes. */
   txnStage: 46,
   /** For nodes that hold no replica of the partition; see proto/remote.proto. */
   submit: 60,
   closedRevision: 61,
   readRange: 62,
   readHistory: 63,
-  follow: 64,
   hashKv: 65,
   leaseKeys: 66,
   leaseIds: 67,
   standing: 68,
   readPart: 69,
-  /** Get the storage usage under a prefix; see server/quotas/usage.ts. */
-  usage: 70,
-  /** The successor of `usage`, and the sizes of some values. Both require `features.confirmedQuotas`. */
+  /** Get the storage usage under a prefix, and the sizes of some values; see server/quotas. */
   prefixUsage: 130,
   valueSizes: 131,
   /** A batch of `submit` requests. */
   submitMany: 71,
   /** To a group: compare the state hashes of its replicas. */
   stateHash: 72,
-  /** A batch of single-key reads; see remote/get-server.ts. Both require `features.batchedGets`. */
+  /** A batch of single-key reads; see remote/get-server.ts. */
   getMany: 73,
   getManyAtFollower: 74,
   /**
@@ -104,9 +101,9 @@ export const PeerMethod = {
   leaseChanges: 75,
   /** To a group: get a page of its idempotency records; see proto/changes.proto. */
   idempotencyRecords: 115,
-  /** To the leader, or a follower that it names: like `follow`, for some ranges. Requires `features.watchFilters`. */
+  /** To the leader, or a follower that it names: poll the events of some ranges; see remote/follow-server.ts. */
   followRanges: 78,
-  /** Like `hashKv`, without the history. Requires `features.keyHashes`. */
+  /** Like `hashKv`, without the history. */
   hashKeys: 108,
   /** To a partition: find a key's last deletion (proto/time.proto). */
   lastDeletion: 85,
@@ -124,13 +121,13 @@ export const PeerMethod = {
   /** Usage reports (proto/usage.proto): scan a partition; get the traffic of any member. */
   usageScan: 96,
   usageTraffic: 97,
-  // 107 is reserved: releases 0.2.0 and 0.3.0 ask for the status of a conversion, and pass over a member without one.
-  /** To any member: get its SpaceReport (proto/peer.proto). Requires `features.spaceReports` at the receiver. */
+  /** To any member: get its SpaceReport (proto/peer.proto). */
   memberSpace: 122,
   /** To any member: compact until a write fits into its quota; see kv/history-bound.ts. */
   makeRoom: 123,
   /** To any member: merge a HoldTable (proto/changes.proto), and return the result; see kv/compaction-holds.ts. */
   compactionHolds: 127,
+  // Earlier releases have used 64, 70 and 107, so they are reserved.
 } as const;
 /** Open-ended, because each release may add methods. @internal */
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];

@@ -111,7 +111,7 @@ export const CommandKind = {
   txnForget: 44,
   /**
    * At a participant. txnPrepareStaged prepares it and stages candidate changes, and txnStage replaces them with the
-   * final ones. Payload: TxnStaged. Both require `features.stagedChanges`.
+   * final ones. Payload: TxnStaged.
    */
   txnPrepareStaged: 45,
   txnStage: 46,

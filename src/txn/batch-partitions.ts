@@ -20,7 +20,7 @@ import { within } from '../runtime/within.js';
 import type { Delivery } from './decision-delivery.js';
 import type { FrozenGroup, KeyReads } from './frozen-states.js';
 import type { TxnGroup, TxnRuntime } from './participant.js';
-import type { BatchStaging } from './staged-changes.js';
+import type { Staging } from './staged-changes.js';
 
 /** The timeout of a round of requests is this multiple of the time that the previous one took. */
 const PREPARE_TIMEOUT_FACTOR = 4;
@@ -29,7 +29,7 @@ const PREPARE_TIMEOUT_FACTOR = 4;
 export interface Batch {
   readonly name: TxnName;
   readonly groups: readonly TxnGroup[];
-  readonly staging: BatchStaging;
+  readonly staging: Staging;
   /** The commit decision may be in the log, so the batch must no longer be aborted (E6). */
   mayBeDecided: boolean;
 }

@@ -36,12 +36,7 @@ function recordHolderOf({ request, groups }: WaitingTxn, routes: Routes): number
   return span === undefined ? (groups[0] as number) : routes.forKey(span.key).id;
 }
 
-/** `canStage`: the partitions can store records for the batch. */
-export function idempotencyRecordsOf(
-  outcomes: BatchResult['outcomes'],
-  routes: Routes,
-  canStage: boolean,
-): BatchRecords {
+export function idempotencyRecordsOf(outcomes: BatchResult['outcomes'], routes: Routes): BatchRecords {
   const { view } = routes;
   const answers: DecidedAnswer[] = [];
   const records = new Map<number, DecidedAnswer[]>();
@@ -61,7 +56,7 @@ export function idempotencyRecordsOf(
       responseDropped: false,
     };
     const record = withoutPlacedValues({ id, answer }, view);
-    if (canStage && record.answer === answer && mayHaveValues(response)) {
+    if (record.answer === answer && mayHaveValues(response)) {
       records.getOrInsertComputed(recordHolderOf(txn, routes), () => []).push({ id, answer: { ...answer, copied: 0 } });
       // The partition drops a larger response if it has no space for it.
       const bytesInPartition = Math.min(response.length, limits.idempotencySmallResponseBytesMax);

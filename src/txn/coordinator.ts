@@ -15,7 +15,6 @@ import {
   TxnState,
 } from '../../proto/gen/txn.js';
 import { errors, invariant } from '../errors.js';
-import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
@@ -36,7 +35,7 @@ import { Evaluation, evaluateBatch } from './evaluation.js';
 import { freezeStates, planReads } from './frozen-states.js';
 import { type DestinationLeases, KeyMoves } from './key-moves.js';
 import { participateIn, type TxnGroup, type TxnRuntime, UNTIL_LEADERSHIP_ENDS } from './participant.js';
-import { Staging, UNSTAGED } from './staged-changes.js';
+import { Staging } from './staged-changes.js';
 import { Attempts, WaitingTxns } from './waiting-txns.js';
 
 const NOTHING = Buffer.alloc(0);
@@ -245,12 +244,11 @@ class Coordinator {
 
   async #executeBatch(txns: readonly WaitingTxn[]): Promise<void> {
     const ids = new Set(txns.flatMap(({ groups }) => groups));
-    const { system, groupOf } = this.#parts;
+    const { groupOf } = this.#parts;
     const batch: Batch = {
       name: { term: this.#term.number, number: this.#next++ },
       groups: [...ids].map(groupOf),
-      // A batch keeps its form if the upgrade finishes meanwhile.
-      staging: isEnabled(system.store, features.stagedChanges) ? new Staging() : UNSTAGED,
+      staging: new Staging(),
       mayBeDecided: false,
     };
     this.#active.add(txnId(batch.name));
@@ -276,7 +274,7 @@ class Coordinator {
     const { table } = router.routes.view;
     const alone = txns.find(({ work }) => work !== undefined);
     const revokes = txns.some(({ leases }) => leases.length > 0);
-    const isPrefetched = batch.staging !== UNSTAGED && alone === undefined && !revokes;
+    const isPrefetched = alone === undefined && !revokes;
     const remote = isPrefetched ? batch.groups.flatMap(({ id, isHere }) => (isHere ? [] : id)) : [];
     const reads = planReads(txns, remote, router.routes);
     batch.staging.addCandidates(txns, router.routes);
@@ -305,7 +303,7 @@ class Coordinator {
       first,
       fence,
     );
-    const { answers, records } = idempotencyRecordsOf(outcomes, routes, batch.staging !== UNSTAGED);
+    const { answers, records } = idempotencyRecordsOf(outcomes, routes);
     // A transaction that changed nothing may be retried too, so its response is logged if it has an idempotency key
     // (G1). A commit without changes still gets a revision above everything that was read.
     if (changes.size > 0 || answers.length > 0) {
@@ -347,14 +345,12 @@ class Coordinator {
   async #endLeases(batch: Batch, txns: readonly WaitingTxn[]): Promise<void> {
     const lives = leasesToRevoke(txns);
     // A watch gets a revision in one response, and many leases in one could exceed the size that a client accepts.
-    const hasLeaseRevisions = isEnabled(this.#parts.system.store, features.leaseRevisions);
-    const count = hasLeaseRevisions ? lives.length : 1;
-    const revision = (await this.#takeRevisions(count)) + count - 1;
+    const revision = (await this.#takeRevisions(lives.length)) + lives.length - 1;
     await this.#decide(batch, {
       parts: new Map(),
       revision,
       leases: encodeLeaseLives(lives),
-      hasLeaseRevisions,
+      hasLeaseRevisions: true,
     });
     for (const txn of txns) txn.answer({ response: NOTHING, revision });
   }

@@ -1,10 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { withLimits } from '../../jepsen-lite/sim/tight-limits.js';
 import type { RequestOpInit } from '../../proto/gen/rpc.js';
-import { ClusterVersionChange } from '../../proto/gen/upgrade.js';
+import { TxnDecision, TxnName } from '../../proto/gen/txn.js';
 import { TxnCluster } from '../../test/support/fakes/txn-cluster.js';
 import { errors } from '../errors.js';
-import { features } from '../features.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { packNumbers } from '../multiraft/transport/wire.js';
@@ -18,18 +17,7 @@ const put = (key: string, value: string, prevKv = false): RequestOpInit => ({
 });
 const add = (key: string): RequestOpInit => ({ requestAdd: { key: Buffer.from(key), delta: 1n } });
 
-const upgrade = ({ system }: TxnCluster): Promise<unknown> =>
-  system.propose(
-    CommandKind.raiseClusterVersion,
-    ClusterVersionChange.encode({ clusterVersion: features.stagedChanges.since }),
-  );
-
-async function start(): Promise<TxnCluster> {
-  const cluster = await TxnCluster.start(4);
-  await upgrade(cluster);
-  return cluster;
-}
-
+const start = (): Promise<TxnCluster> => TxnCluster.start(4);
 const settle = ({ scheduler }: TxnCluster): Promise<unknown> => scheduler.advance(10);
 const systemLogHas = ({ system }: TxnCluster, text: string): boolean =>
   system.log.some(({ data }) => Buffer.from(data).includes(text));
@@ -82,17 +70,20 @@ describe('E10: staged changes', () => {
     expect([cluster.value('b'), group.store.txns.staged]).toEqual(['kept@11', undefined]);
   });
 
-  it('start with the first batch after the upgrade', async () => {
-    const cluster = await TxnCluster.start();
-    cluster.silent = true;
-    cluster.put(['a', 'b'], 'before');
+  it('are not needed to finish a decision from an old log, which contains the changes', async () => {
+    const cluster = await start();
+    const name = { term: 1, number: 1 };
+    const parts = [];
+    for (const key of ['a', 'b']) {
+      const group = cluster.groupOf(key);
+      await group.propose(txnPrepare, TxnName.encode(name));
+      parts.push({ group: group.id, changes: [{ key: Buffer.from(key), value: Buffer.from('old') }] });
+    }
+    await cluster.system.propose(CommandKind.txnDecide, TxnDecision.encode({ name, revision: 11, parts }));
+    cluster.system.depose(true);
+    await cluster.system.lead();
     await settle(cluster);
-    await upgrade(cluster);
-    cluster.put(['a2', 'b2'], 'after');
-    cluster.answerAll();
-    await settle(cluster);
-    expect([cluster.value('b'), cluster.value('b2')]).toEqual(['before@11', 'after@12']);
-    expect(cluster.kinds('b')).toEqual([txnPrepare, txnCommit, txnPrepareStaged, txnCommit]);
+    expect([cluster.value('a'), cluster.value('b')]).toEqual(['old@11', 'old@11']);
   });
 });
 

@@ -24,29 +24,12 @@ interface Divided {
 }
 
 /** How the changes of one batch reach its partitions. */
-export interface BatchStaging {
-  /** Call before the partitions are prepared. */
-  addCandidates(txns: readonly WaitingTxn[], routes: Routes): void;
-  /** Encoded TxnContents. Empty if the partition has no candidates. */
-  candidatesOf(group: number): Uint8Array;
-  divide(decided: Decided, groups: Groups): Divided;
-}
-
-/** Until an upgrade to `features.stagedChanges` has finished, the decision contains everything. */
-export const UNSTAGED: BatchStaging = {
-  addCandidates: () => {},
-  candidatesOf: () => EMPTY,
-  divide: ({ parts, records: _, ...decided }, groups) => ({
-    decision: { ...decided, parts: groups.map(({ id }) => ({ group: id, changes: parts.get(id) })) },
-    finalContents: new Map(),
-  }),
-};
-
-export class Staging implements BatchStaging {
+export class Staging {
   /** By partition, in the order of execution. */
   readonly #candidates = new Map<number, Candidate[]>();
   #bytes = 0;
 
+  /** Call before the partitions are prepared. */
   addCandidates(txns: readonly WaitingTxn[], routes: Routes): void {
     const add = (candidate: Candidate, groups: readonly number[]): void => {
       const { key, value } = candidate;
@@ -71,6 +54,7 @@ export class Staging implements BatchStaging {
     }
   }
 
+  /** Encoded TxnContents. Empty if the partition has no candidates. */
   candidatesOf(group: number): Uint8Array {
     const changes = this.#candidates.get(group);
     return changes === undefined ? EMPTY : TxnContents.encode({ changes });

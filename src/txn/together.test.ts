@@ -111,7 +111,7 @@ describe('a cross-partition transaction', () => {
     const { scheduler, groups } = await start();
     const slowMs = limits.txnPrepareTimeoutMsMin - 50;
     const prepared = (): number =>
-      groups[1]!.log.filter(({ data }) => decodeCommand(data).kind === CommandKind.txnPrepare).length;
+      groups[1]!.log.filter(({ data }) => decodeCommand(data).kind === CommandKind.txnPrepareStaged).length;
     for (const delayMs of [slowMs, 2 * slowMs]) {
       groups[1]!.cutOff = true;
       const txn = cluster.put(['a', 'b'], 'x');

@@ -27,7 +27,7 @@ const start = async (): Promise<TxnCluster> => {
 };
 afterEach(() => cluster.transactions.close());
 
-const { txnPrepare, txnDecide, txnCommit, txnAbort, txnForget } = CommandKind;
+const { txnPrepareStaged, txnDecide, txnCommit, txnAbort, txnForget } = CommandKind;
 
 describe('a cross-partition transaction', () => {
   it('changes all partitions in one revision, and its commit record is then deleted', async () => {
@@ -37,7 +37,7 @@ describe('a cross-partition transaction', () => {
     expect(txn.value?.revision).toBe(11);
     expect(['a', 'b', 'c'].map((key) => cluster.value(key))).toEqual(['x@11', 'x@11', 'x@11']);
     expect(cluster.kinds('system')).toEqual([txnDecide, txnForget]);
-    for (const key of ['a', 'b', 'c']) expect(cluster.kinds(key)).toEqual([txnPrepare, txnCommit]);
+    for (const key of ['a', 'b', 'c']) expect(cluster.kinds(key)).toEqual([txnPrepareStaged, txnCommit]);
     expect([...cluster.system.store.txns.decisions()]).toEqual([]);
   });
 
@@ -49,7 +49,7 @@ describe('a cross-partition transaction', () => {
     expect(txn.value?.response.succeeded).toBe(false);
     expect(txn.value?.revision).toBe(10);
     expect(cluster.kinds('system')).toEqual([]);
-    expect(cluster.kinds('b')).toEqual([txnPrepare, txnAbort]);
+    expect(cluster.kinds('b')).toEqual([txnPrepareStaged, txnAbort]);
   });
 
   it('is evaluated again if a replica that it reads is removed meanwhile', async () => {
@@ -62,7 +62,7 @@ describe('a cross-partition transaction', () => {
     });
     const txn = cluster.put(['a', 'b'], 'x');
     await scheduler.advance(1_000);
-    expect(cluster.kinds('b')).toEqual([txnPrepare, txnAbort, txnPrepare, txnCommit]);
+    expect(cluster.kinds('b')).toEqual([txnPrepareStaged, txnAbort, txnPrepareStaged, txnCommit]);
     expect(cluster.value('b')).toBe(`x@${txn.value?.revision}`);
   });
 
@@ -86,7 +86,7 @@ describe('a cross-partition transaction', () => {
     groups[2]!.cutOff = true;
     cluster.put(['a', 'b', 'c'], 'x');
     await scheduler.settle();
-    expect(cluster.kinds('b')).toEqual([txnPrepare]);
+    expect(cluster.kinds('b')).toEqual([txnPrepareStaged]);
     expect(cluster.takes).toBe(0);
     await groups[2]!.heal();
     await scheduler.settle();
@@ -99,7 +99,7 @@ describe('a cross-partition transaction', () => {
     const txn = cluster.put(['a', 'b'], 'x');
     await scheduler.advance(limits.sequencerWaitMs);
     expect(txn.error).toBe('etcdserver: request timed out');
-    expect(cluster.kinds('b')).toEqual([txnPrepare, txnAbort]);
+    expect(cluster.kinds('b')).toEqual([txnPrepareStaged, txnAbort]);
     cluster.answerAll();
     await scheduler.settle();
     expect(cluster.kinds('system')).toEqual([]);
@@ -114,7 +114,7 @@ describe('a cross-partition transaction', () => {
     const txn = cluster.put(['a', 'b'], 'x');
     await scheduler.advance(30_000);
     expect(txn).toEqual({});
-    expect(cluster.kinds('b')).toEqual([txnPrepare]);
+    expect(cluster.kinds('b')).toEqual([txnPrepareStaged]);
     await system.heal();
     await scheduler.settle();
     expect(txn.value?.revision).toBe(11);
@@ -147,15 +147,15 @@ describe('a cross-partition transaction', () => {
     expect(cluster.kinds('system')).toEqual([txnDecide]); // appended, not committed
     system.depose(true); // the entry is lost with the leader
     await scheduler.advance(5_000);
-    expect(cluster.kinds('b')).toEqual([txnPrepare]);
+    expect(cluster.kinds('b')).toEqual([txnPrepareStaged]);
     expect(txn.error).toBe('etcdserver: request timed out');
     await system.lead();
     system.cutOff = true; // still believes that it is the leader
     await scheduler.advance(5_000);
-    expect(cluster.kinds('b')).toEqual([txnPrepare]);
+    expect(cluster.kinds('b')).toEqual([txnPrepareStaged]);
     system.cutOff = false;
     await scheduler.advance(5_000);
-    expect(cluster.kinds('b')).toEqual([txnPrepare, txnAbort]);
+    expect(cluster.kinds('b')).toEqual([txnPrepareStaged, txnAbort]);
   });
 
   it('E8, E9: is completed by a new leader that finds the commit record in its log', async () => {
@@ -165,7 +165,7 @@ describe('a cross-partition transaction', () => {
     await scheduler.settle();
     system.depose(false);
     await scheduler.advance(5_000);
-    expect(cluster.kinds('b')).toEqual([txnPrepare]);
+    expect(cluster.kinds('b')).toEqual([txnPrepareStaged]);
     await system.lead();
     await scheduler.advance(1_000);
     expect(['a', 'b'].map((key) => cluster.value(key))).toEqual(['x@11', 'x@11']);
@@ -204,7 +204,7 @@ describe('a cross-partition transaction', () => {
       expect(told.error).toBe(undefined);
     }
     expect(again.error).toBe('hexkeep: the transaction has already ended');
-    expect(cluster.kinds('b')).toEqual([txnPrepare, txnCommit]);
+    expect(cluster.kinds('b')).toEqual([txnPrepareStaged, txnCommit]);
     const query = await system.callLeader(PeerMethod.txnQuery, TxnQuery.encode({ name, group: 2 }));
     expect(TxnOutcome.decode(query).state).toBe(TxnState.ABORTED);
   });
@@ -269,7 +269,7 @@ describe('a cross-partition transaction', () => {
     expect(revoke).toEqual({});
     await groups[2]!.heal();
     await scheduler.settle();
-    expect(cluster.kinds('b')).toEqual([CommandKind.leaseGrant, txnPrepare, txnCommit, CommandKind.leaseRevoke]);
+    expect(cluster.kinds('b')).toEqual([CommandKind.leaseGrant, txnPrepareStaged, txnCommit, CommandKind.leaseRevoke]);
     expect(cluster.value('b')).toBe(undefined);
   });
 

@@ -10,7 +10,6 @@ import { checkProgress, checkWatch, type ExpectedWatch } from '../../test/suppor
 import { WatchClient } from '../../test/support/fakes/watch-client.js';
 import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import { errors } from '../errors.js';
-import { features } from '../features.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import type { Random } from '../runtime/ports.js';
@@ -42,10 +41,6 @@ class Run {
       this.#delayCalls(partition);
       partition.move();
     }
-  }
-
-  upgrade(): void {
-    Object.assign(this.cluster.router.system.store, { clusterVersion: features.watchFilters.since });
   }
 
   #delayCalls({ group }: FakePartition): void {
@@ -109,7 +104,6 @@ class Run {
     else if (dice < 131) this.client.progress();
     else if (dice < 133) partition.changeLeader();
     else if (dice < 134) partition.move();
-    else if (dice < 135) this.upgrade();
     else await this.cluster.scheduler.advance(1 + this.random.below(this.pick([3, 3, 20])));
   }
 
@@ -144,7 +138,6 @@ it('every watch gets the history of its range from filtering replicas', async ()
       production,
       Object.fromEntries(Object.entries(tight).filter(() => run.random.below(5) === 0)),
     );
-    if (seed % 5 > 0) run.upgrade();
     for (let i = 0; i < 400; i++) await run.step();
     await run.finish();
     expect(run.hub.slowWatchers, `seed ${seed}`).toBe(0);
@@ -162,7 +155,6 @@ it('every watch gets the history of its range from filtering replicas', async ()
 
 it('a new range in every millisecond does not starve an existing watch', async () => {
   const run = new Run(1);
-  run.upgrade();
   run.losesMessages = false;
   const { client, cluster } = run;
   client.create('a', { watchId: 1 });

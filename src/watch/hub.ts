@@ -2,7 +2,6 @@
 
 import type { AbandonedRange } from '../../proto/gen/snapshot.js';
 import { errors, invariant } from '../errors.js';
-import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { watchSpan } from '../mvcc/format/key-range.js';
@@ -303,7 +302,6 @@ export class Hub implements StreamHost, ReroutingHost {
           timers,
           random,
           ranges,
-          hasFilters: () => isEnabled(this.#router.system.store, features.watchFilters),
           known: this.#known,
           rulesRank: () => this.#router.routes.view.rank,
         });

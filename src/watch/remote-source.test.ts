@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Followed, type FollowedInit } from '../../proto/gen/remote.js';
+import { type FollowedInit, FollowedRanges } from '../../proto/gen/remote.js';
 import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { RemoteSource } from './remote-source.js';
@@ -12,7 +12,7 @@ it('H4: does not advance while the leader has routing rules that this node does 
   let rulesRank = 1;
   const callLeader = async (): Promise<Uint8Array> => {
     await new Promise<void>((resolve) => void timers.after(5, resolve));
-    return Followed.encode(response);
+    return FollowedRanges.encode({ followed: response });
   };
   const group = { id: 1, callLeader } as unknown as GroupHandle;
   const source = new RemoteSource({
@@ -21,7 +21,6 @@ it('H4: does not advance while the leader has routing rules that this node does 
     timers,
     random,
     ranges: new WatchedRanges(),
-    hasFilters: () => false,
     known: () => 20,
     rulesRank: () => rulesRank,
   });

@@ -112,7 +112,7 @@ export class RemoteSource implements FeedSource {
 
   /** Polls until the source is closed or a newer poll replaces this one. */
   async #follow(begin: boolean): Promise<void> {
-    const { timers, ranges, hasFilters } = this.#options;
+    const { timers, ranges } = this.#options;
     const poll = ++this.#polls;
     this.#poll = poll;
     let begins = begin;
@@ -123,7 +123,7 @@ export class RemoteSource implements FeedSource {
       const neededAfter = Number.isFinite(needed) ? Math.max(1, needed) : 0;
       const follow = { feed: this.#feed, from: this.revision, want, begin: begins, omitsLarge: true, neededAfter };
       const { additions } = ranges;
-      this.#isFiltered = !begins && !this.#needsAll && hasFilters();
+      this.#isFiltered = !begins && !this.#needsAll;
       try {
         const response = await this.#replicas.send(follow, this.#isFiltered);
         if (this.#poll !== poll) return;

@@ -3,7 +3,7 @@
 // A busy leader refers the feed to a follower for a limited time. The next poll of the leader renews the referral, and with
 // it the history that the leader keeps for the feed's watchers. A follower that fails or lags is left at once.
 
-import { type FilterChangeInit, Follow, Followed, FollowedRanges, FollowRanges } from '../../proto/gen/remote.js';
+import { type FilterChangeInit, type Follow, Followed, FollowedRanges, FollowRanges } from '../../proto/gen/remote.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { NO_NODE, type NodeId } from '../raft/raft-types.js';
@@ -16,8 +16,6 @@ export interface ReplicaPollsOptions {
   readonly ranges: WatchedRanges;
   /** Returns the newest revision that this node knows to be assigned. */
   readonly known: () => number;
-  /** Returns whether the cluster version has `features.watchFilters`. */
-  readonly hasFilters: () => boolean;
 }
 
 export interface Polled extends Followed {
@@ -62,11 +60,6 @@ export class ReplicaPolls {
 
   /** Rejects only with an error of the leader. After a follower's failure, it resolves to a response without progress. */
   async send(follow: Follow, isFiltered: boolean): Promise<Polled> {
-    const { group, hasFilters } = this.#options;
-    if (!hasFilters()) {
-      const body = await group.callLeader(PeerMethod.follow, Follow.encode(follow), POLL_TIMEOUT_MS);
-      return { ...Followed.decode(body), filteredUpTo: 0 };
-    }
     const poll = ++this.#polls;
     if (follow.begin || this.#nowMs >= (this.#referral?.endMs ?? 0)) this.#referral = undefined;
     const referral = this.#referral;

@@ -380,8 +380,8 @@ export const partitionsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/txn/batch-records.ts',
-        find: 'if (canStage && record.answer',
-        replace: 'if (!canStage && record.answer',
+        find: 'if (record.answer',
+        replace: 'if (response.length < 0 && record.answer',
       },
     ],
     hint: { search: 'scale' },

@@ -7,18 +7,17 @@ export const regionsMutants: readonly Mutant[] = [
   {
     name: 'placed-value-in-a-decision',
     layer: 'txn',
-    what: 'A transaction over several partitions may put a key that has a placement rule (L3): during an upgrade, every member logs the value.',
+    what: 'A transaction over several partitions may put a key that has a placement rule (L3), and its decision contains the value (E10): every member logs it.',
     patches: [
       {
         file: 'src/txn/evaluation.ts',
         find: 'checkPlacedWrites(evaluated.changes, routes.view, groups.length);',
         replace: 'checkPlacedWrites(new Map(), routes.view, groups.length);',
       },
-      // Values are in the decision only until an upgrade from 0.2.0 has finished.
       {
-        file: 'src/txn/coordinator.ts',
-        find: 'isEnabled(system.store, features.stagedChanges)',
-        replace: 'system.id < 0',
+        file: 'src/txn/staged-changes.ts',
+        find: 'if (changes.length + records.length === 0) return { group };',
+        replace: 'if (records.length === 0) return { group, changes };',
       },
     ],
     hint,

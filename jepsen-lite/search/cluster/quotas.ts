@@ -1,10 +1,8 @@
 // Sets and deletes quotas that the workload never reaches. The usage that members count must match the model.
 
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
-import type { KeyValue } from '../../../proto/gen/kv.js';
 import { UsageService } from '../../../proto/gen/usage.js';
 import { toName } from '../../../src/bytes.js';
-import { features, isEnabled } from '../../../src/features.js';
 import { type Activity, PREFIXES, type Scene } from './scene.js';
 
 const PLENTY = 2 ** 40;
@@ -27,16 +25,10 @@ export function quotas(scene: Scene): Activity {
       await scene.sleep(REFRESH_MS);
       const member = dice.pick(cluster.names);
       const client = scene.client(cluster, member);
-      const isExact = isEnabled(scene.router(member).system.store, features.confirmedQuotas);
-      // During an upgrade, a lease counts again for each partition of which the member has no replica.
-      const countedAs = ({ key, lease }: KeyValue): string => {
-        const { isHere, id } = scene.router(member).forKey(key);
-        return `${lease} ${isHere || isExact ? 'once' : id}`;
-      };
       for (const usage of (await client.call(LimitsService.list, {}, 'read')).usage) {
         const kvs = scene.keysAt().filter(({ key }) => toName(key).startsWith(usage.name));
         const [keys, bytes] = [kvs.length, kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0)];
-        const leaseCount = new Set(kvs.filter(({ lease }) => lease !== 0n).map(countedAs)).size;
+        const leaseCount = new Set(kvs.filter(({ lease }) => lease !== 0n).map(({ lease }) => lease)).size;
         scene.expect(`the usage of the quota ${usage.name}`, usage, {
           keys,
           bytes,

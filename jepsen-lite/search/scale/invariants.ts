@@ -1,8 +1,6 @@
 // What must hold inside the members, although no client would notice a violation at once.
 
 import { KVService } from '../../../proto/gen/rpc.js';
-import { features, isEnabled } from '../../../src/features.js';
-import { limits } from '../../../src/limits.js';
 import type { GroupHandle } from '../../../src/multiraft/group-handle.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import type { Activity, Scene } from '../cluster/scene.js';
@@ -13,20 +11,15 @@ export function report({ failures, world }: SimCluster, failure: string): void {
   if (failures.length === 0) failures.push(`${failure}, at ${world.nowMs.toFixed(3)} ms`);
 }
 
-/**
- * E10: no user's value enters the system group's log. If the run has an upgrade, the batches that were in progress when
- * it finished are exempt. Call this before the members start.
- */
-export function checkSystemLog(cluster: SimCluster, hasUpgrade: boolean): void {
+/** E10: no user's value enters the system group's log. Call this before the members start. */
+export function checkSystemLog(cluster: SimCluster): void {
   const { startNode } = cluster;
-  const indexes = new Set<number>();
   cluster.startNode = async (config, runtime, deps) => {
     const node = await startNode(config, runtime, deps);
     const { system, groups } = node.services.router;
     if (groups.includes(system)) return node;
     system.store.onApplied(({ kind, payload }, { index }) => {
-      if (!isEnabled(system.store, features.stagedChanges) || !Buffer.from(payload).includes(VALUE_PREFIX)) return;
-      if (indexes.add(index).size > (hasUpgrade ? limits.txnBatchesMax : 0))
+      if (Buffer.from(payload).includes(VALUE_PREFIX))
         report(cluster, `entry ${index} of the system group, a command ${kind}, contains a user's value`);
     });
     return node;

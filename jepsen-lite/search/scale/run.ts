@@ -31,7 +31,7 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
   const prepare = (cluster: SimCluster): void => {
     cluster.network.slowness = scenario.networkSlowness;
     if (isLarge) makeLarge(cluster);
-    checkSystemLog(cluster, upgradeAtMs !== undefined);
+    checkSystemLog(cluster);
     if (previous !== undefined) upgrade = new RollingUpgrade(cluster, dice, previous);
   };
   const activities = (scene: Scene): Activity[] => [

@@ -6,7 +6,7 @@
 import type { AbandonedRange } from '../../../proto/gen/snapshot.js';
 import { StandbyRole, type StandbyRoleInit } from '../../../proto/gen/standby_log.js';
 import { messageOf } from '../../errors.js';
-import { awaitFeature, features, OLDEST_CLUSTER_VERSION } from '../../features.js';
+import { OLDEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
@@ -41,7 +41,6 @@ export async function skipAtFirstStart(
       if (published.length > 0) return undefined;
       // The first leader is about to propose the version.
       if (store.clusterVersion < OLDEST_CLUSTER_VERSION) return AGAIN;
-      await awaitFeature(system, features.failoverEpochs);
       await proposeRole(system, DECIDED, { bound: proposed.until, abandoned: proposed });
       await system.readIndex();
     }

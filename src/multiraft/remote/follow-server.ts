@@ -4,7 +4,6 @@
 import {
   type FilterChange,
   Follow,
-  Followed,
   FollowedRanges,
   type FollowedRangesInit,
   FollowRanges,
@@ -75,10 +74,6 @@ export class FollowServer {
     group.store.onReset(() => this.#recent.clear(group.store.revision));
     group.onLeadership(({ isLeader }) => void (isLeader || this.#dropFeeds()));
     group.onMoved(() => void (group.leadership.isLeader || this.#dropFeeds()));
-    group.setLeaderHandler(PeerMethod.follow, async (body) => {
-      const { followed = {} } = await this.#poll({ ...FollowRanges.empty(), follow: Follow.decode(body) });
-      return Followed.encode(followed);
-    });
     group.setLeaderHandler(
       PeerMethod.followRanges,
       async (body) => FollowedRanges.encode(await this.#poll(FollowRanges.decode(body))),

@@ -2,7 +2,7 @@
 
 import { AlarmAction, type AlarmMember, type AlarmRequest, AlarmType } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
-import { features, isEnabled, oldEntryRules, type Versioned } from '../../features.js';
+import { isEnabled, oldEntryRules, type Versioned } from '../../features.js';
 import type { NodeId } from '../../raft/raft-types.js';
 
 /** etcd's member ID for an alarm that is about the whole cluster. */
@@ -44,10 +44,9 @@ export const hasTieAlarm = (alarms: readonly AlarmMember[], group: number): bool
 
 type Alarms = Versioned & { readonly alarms: readonly AlarmMember[] };
 
-export const isSwitchedOver = (state: Alarms): boolean =>
+export const isSwitchedOver = (state: Pick<Alarms, 'alarms'>): boolean =>
   state.alarms.length > 0 &&
-  state.alarms.some(({ alarm, memberID }) => alarm === AlarmType.CORRUPT && isSwitchoverMark(memberID)) &&
-  isEnabled(state, features.switchover);
+  state.alarms.some(({ alarm, memberID }) => alarm === AlarmType.CORRUPT && isSwitchoverMark(memberID));
 
 /** Whether every member refuses writes. An alarm for one member stops only that member, once the cluster supports that. */
 export function corruptionStopsWrites(state: Alarms): boolean {

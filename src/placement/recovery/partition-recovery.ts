@@ -21,7 +21,6 @@ import { RoutingFollow, RoutingTable } from '../../../proto/gen/routing.js';
 import { AlarmType } from '../../../proto/gen/rpc.js';
 import type { Caller } from '../../../proto/gen/users.js';
 import { Code, errors } from '../../errors.js';
-import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import { clockRevision, REVISION_MARGIN } from '../../multiraft/clock-revision.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
@@ -218,7 +217,7 @@ export class PartitionRecovery {
       partitions,
       term: Math.max(last?.term ?? 0, ...terms) + TERM_GAP,
       revision: 0,
-      count: isEnabled(system.store, features.recoveryCount) ? (last?.count ?? 0) + 1 : undefined,
+      count: (last?.count ?? 0) + 1,
       plannedOn: stampOf(table, term.number),
     };
   }

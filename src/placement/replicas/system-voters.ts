@@ -3,7 +3,6 @@
 // every other respect. The choice is stored only in the Raft configuration.
 
 import { errors } from '../../errors.js';
-import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { SpareVoters } from '../../multiraft/leadership/spare-voters.js';
@@ -21,7 +20,7 @@ type SystemStore = GroupHandle['store'];
 /** With `--partitions 1` the system group holds the keys and has no replication factor, so every member votes. */
 export function systemVotersMax(store: SystemStore): number {
   const { replicationFactor } = store.placement;
-  if (replicationFactor === 0 || !isEnabled(store, features.systemVoters)) return Number.POSITIVE_INFINITY;
+  if (replicationFactor === 0) return Number.POSITIVE_INFINITY;
   return Math.max(limits.systemVoters, replicationFactor);
 }
 

@@ -231,8 +231,7 @@ export class ClusterSpace {
   /** A member without a report is assumed to have this member's quota. */
   #spaceOf(id: NodeId): MemberSpace {
     const report = this.reports.of(id);
-    if (report === undefined)
-      return { quotaBytes: Math.max(0, this.#store.quotaBytes), isUnknown: !this.reports.isOlder(id) };
+    if (report === undefined) return { quotaBytes: Math.max(0, this.#store.quotaBytes), isUnknown: true };
     const { system } = this.#options.router;
     const replicas = report.replicas.map(({ group }) => group).filter((group) => group !== system.id);
     return { quotaBytes: report.quotaBytes, volumeBytes: report.volumeBytes || undefined, replicas };

@@ -3,7 +3,6 @@
 
 import { SpaceReport } from '../../../proto/gen/peer.js';
 import { EMPTY } from '../../../proto/wire.js';
-import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import type { Peer } from '../../multiraft/transport/peer.js';
@@ -16,7 +15,7 @@ export interface SpaceReportsOptions {
   readonly router: Pick<Router, 'system' | 'groups'>;
   readonly self: NodeId;
   readonly runtime: Pick<Runtime, 'clock' | 'timers'>;
-  readonly peer?: (id: NodeId) => Pick<Peer, 'up' | 'call' | 'clusterVersion' | 'liveness'> | undefined;
+  readonly peer?: (id: NodeId) => Pick<Peer, 'up' | 'call' | 'liveness'> | undefined;
   /** The free space of this member's volume; infinite if it is unknown. */
   readonly spareBytes?: () => Promise<number>;
   readonly isStagingSnapshot?: () => boolean;
@@ -58,12 +57,6 @@ export class SpaceReports {
     return id === this.#options.self || this.#options.peer?.(id)?.up === true;
   }
 
-  /** Whether the member runs a release before 0.4.0, which sends no reports. [compat:peer] */
-  isOlder(id: NodeId): boolean {
-    const peer = this.#options.peer?.(id);
-    return peer?.up === true && !isEnabled(peer, features.spaceReports);
-  }
-
   /** Asks a member for a current report. Resolves to whether one has arrived. */
   refresh(id: NodeId): Promise<boolean> {
     return this.#queries.getOrInsertComputed(id, () =>
@@ -76,7 +69,7 @@ export class SpaceReports {
   async #query(id: NodeId): Promise<boolean> {
     const { router, runtime, self } = this.#options;
     const peer = this.#options.peer?.(id);
-    if (peer?.up !== true || this.isOlder(id)) return id === self;
+    if (peer?.up !== true) return id === self;
     const response = new Promise<Uint8Array>((resolve, reject) =>
       peer.call(router.system.id, PeerMethod.memberSpace, router.system.leadership.term, EMPTY, (error, body) =>
         error === undefined ? resolve(body) : reject(error),

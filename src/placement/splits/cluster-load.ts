@@ -39,8 +39,6 @@ export interface ClusterLoad {
   readonly quotaBytes: number;
   /** A member without an entry has `quotaBytes`. */
   readonly spaces?: ReadonlyMap<NodeId, MemberSpace> | undefined;
-  /** Whether all members exempt the copies of moved keys from their quota. */
-  readonly exemptsCopies: boolean;
   readonly hasSpaceAlarm: boolean;
   /** The goal of the last key move, until a sample calls for no further one. */
   readonly continues?: Goal | undefined;
@@ -64,7 +62,7 @@ const storedBy = ({ partitions }: ClusterLoad, id: NodeId, value: (partition: Pa
 function exemptBytesLeft(load: ClusterLoad, id: NodeId): number {
   const { quotaBytes } = spaceOf(load, id);
   const exempt = quotaBytes > 0 ? limits.movedCopiesQuotasMax * quotaBytes : Number.POSITIVE_INFINITY;
-  return (load.exemptsCopies ? exempt : 0) - storedBy(load, id, ({ copiesBytes }) => copiesBytes);
+  return exempt - storedBy(load, id, ({ copiesBytes }) => copiesBytes);
 }
 
 /** The bytes that count against the member's quota. */

@@ -24,7 +24,6 @@ const cluster = (members: number, partitions: PartitionLoad[], more: Partial<Clu
   partitionsMax: 24,
   replicasPerMember: (count) => Math.ceil((count * Math.min(3, members)) / members),
   quotaBytes: 100,
-  exemptsCopies: true,
   hasSpaceAlarm: false,
   ...more,
 });
@@ -61,7 +60,6 @@ it.each<[string, ClusterLoad, string]>([
   ['much history', cluster(6, large({ liveBytes: 20 }), CALM), 'nothing'],
   ['much history near the quota', cluster(6, large({ countedBytes: 95, liveBytes: 20 }), CALM), 'split 1 2 space'],
   ['copies that would count', cluster(6, large({ copiesBytes: 200 }), CALM), 'nothing'],
-  ['an unfinished upgrade', cluster(6, large({}), { ...CALM, exemptsCopies: false }), 'nothing'],
   ['uneven data', cluster(6, sized(70, 30), CALM), 'rebalance 1 2 space'],
   ['uneven data with much space', cluster(6, sized(50, 20), CALM), 'nothing'],
 

@@ -1,7 +1,6 @@
 // Samples the size and the write rate of every partition, on the system group's leader.
 
 import { AlarmType } from '../../../proto/gen/rpc.js';
-import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { NodeId } from '../../raft/raft-types.js';
@@ -71,7 +70,6 @@ export class LoadSampler {
       replicasPerMember: this.#layoutsOf(running, replicationFactor),
       quotaBytes: quotas.length > 0 ? Math.min(...quotas) : 0,
       spaces: space?.members,
-      exemptsCopies: isEnabled(store, features.exemptCopies),
       hasSpaceAlarm: store.alarms.some(({ alarm }) => alarm === AlarmType.NOSPACE),
     };
   }

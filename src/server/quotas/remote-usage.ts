@@ -1,9 +1,7 @@
 // The usage of a prefix in a partition without a local replica, as its leader has last reported it.
 
 import { PrefixUsage, PrefixUsageQuery } from '../../../proto/gen/remote.js';
-import { features, isEnabled, type Versioned } from '../../features.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
-import { unpackNumbers } from '../../multiraft/transport/wire.js';
 import { decodeLeaseIds } from '../../mvcc/format/command.js';
 import { coalesced } from '../../runtime/serial.js';
 
@@ -20,13 +18,11 @@ export class RemoteUsage {
   listsLeases = false;
   readonly #group: GroupHandle;
   readonly #prefix: Uint8Array;
-  readonly #cluster: Versioned;
   #polledMs = Number.NEGATIVE_INFINITY;
 
-  constructor(group: GroupHandle, prefix: Uint8Array, cluster: Versioned) {
+  constructor(group: GroupHandle, prefix: Uint8Array) {
     this.#group = group;
     this.#prefix = prefix;
-    this.#cluster = cluster;
   }
 
   /** Resolves once `report` is from after this call. Rejects with RpcError. */
@@ -43,13 +39,8 @@ export class RemoteUsage {
   }
 
   async #query(isLinearizable: boolean): Promise<PrefixUsage> {
-    const [group, prefix] = [this.#group, this.#prefix];
-    if (isEnabled(this.#cluster, features.confirmedQuotas)) {
-      const query = { prefix, isLinearizable, listsLeases: isLinearizable && this.listsLeases };
-      return PrefixUsage.decode(await group.callLeader(PeerMethod.prefixUsage, PrefixUsageQuery.encode(query)));
-    }
-    const body = await group.callLeader(PeerMethod.usage, prefix);
-    const [keys = 0, sizeBytes = 0, leaseCount = 0, historyBytes = 0] = unpackNumbers(body, 4);
-    return { ...PrefixUsage.empty(), keys, sizeBytes, leaseCount, historyBytes };
+    const listsLeases = isLinearizable && this.listsLeases;
+    const query = PrefixUsageQuery.encode({ prefix: this.#prefix, isLinearizable, listsLeases });
+    return PrefixUsage.decode(await this.#group.callLeader(PeerMethod.prefixUsage, query));
   }
 }

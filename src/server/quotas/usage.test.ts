@@ -1,8 +1,8 @@
 import { afterEach, expect, it } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
+import { PrefixUsage } from '../../../proto/gen/remote.js';
 import { MovingCluster } from '../../../test/support/fakes/moving-cluster.js';
 import { limits } from '../../limits.js';
-import { packNumbers } from '../../multiraft/transport/wire.js';
 import type { MvccEvent, RevisionEvents } from '../../mvcc/state-machine-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { Usage } from './usage.js';
@@ -63,7 +63,7 @@ it('asks the leader of a partition without a local replica', async () => {
   const historyBytes = 400;
   cluster = await MovingCluster.start();
   const { router, scheduler } = cluster;
-  const callLeader = async () => packNumbers(2, 30, 1, historyBytes);
+  const callLeader = async () => PrefixUsage.encode({ keys: 2, sizeBytes: 30, leaseCount: 1, historyBytes });
   const group = cluster.partition(1);
   Object.defineProperties(group, {
     isHere: { value: false },

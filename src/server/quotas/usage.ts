@@ -8,7 +8,6 @@ import { fromName, toName } from '../../bytes.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { fromOneReplica, localOrRemote, ReplicaView } from '../../multiraft/remote/replica-view.js';
-import { packNumbers } from '../../multiraft/transport/wire.js';
 import { quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
 import { encodeLeaseIds } from '../../mvcc/format/command.js';
 import { type RevisionEvents, replacedValueBytes } from '../../mvcc/state-machine-types.js';
@@ -24,8 +23,6 @@ export interface Counts {
   readonly leases: number;
   readonly historyBytes: number;
 }
-
-const NOTHING: Counts = { keys: 0, bytes: 0, leases: 0, historyBytes: 0 };
 
 class Tally {
   keys = 0;
@@ -68,9 +65,9 @@ class Counted {
   /** The newest scans of keys and of history. They never reject. */
   readonly scans = { keys: Promise.resolve(), history: Promise.resolve() };
 
-  constructor(name: string, group: GroupHandle, system: GroupHandle) {
+  constructor(name: string, group: GroupHandle) {
     this.prefix = fromName(name);
-    this.remote = new RemoteUsage(group, this.prefix, system.store);
+    this.remote = new RemoteUsage(group, this.prefix);
   }
 
   /** Whether `shown` was counted from the replica that this node has now. */
@@ -169,10 +166,6 @@ export class Usage {
     for (const group of groups) {
       const report = (body: Uint8Array): Promise<Uint8Array> => this.#report(group, PrefixUsageQuery.decode(body));
       group.setLeaderHandler(PeerMethod.prefixUsage, fromOneReplica(group, report));
-      group.setLeaderHandler(PeerMethod.usage, (prefix) => {
-        const { keys, bytes, leases, historyBytes } = this.#counted.get(group)?.get(toName(prefix))?.local ?? NOTHING;
-        return packNumbers(keys, bytes, leases, historyBytes);
-      });
     }
   }
 
@@ -200,7 +193,7 @@ export class Usage {
       for (const name of prefixes) {
         let one = counted.get(name);
         if (one === undefined) {
-          one = new Counted(name, group, this.#services.router.system);
+          one = new Counted(name, group);
           counted.set(name, one);
           one.scans.keys = one.count(group).catch(ignore);
         }

@@ -3,7 +3,6 @@
 import { ValueSizesQuery } from '../../../proto/gen/remote.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
-import { features, isEnabled } from '../../features.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { fromOneReplica, localOrRemote, ReplicaView } from '../../multiraft/remote/replica-view.js';
 import { packNumbers, unpackNumbers } from '../../multiraft/transport/wire.js';
@@ -36,12 +35,8 @@ export async function readValueSizes(router: Router, all: readonly Uint8Array[])
   const found = new Map<string, number>();
   const read = async ([group, keys]: [GroupHandle, Uint8Array[]]): Promise<void> => {
     const atLeader = async (): Promise<readonly number[]> => {
-      // Until the upgrade is finished, these keys count as new. [compat:peer]
-      if (!isEnabled(router.system.store, features.confirmedQuotas)) return [];
-      return unpackNumbers(
-        await group.callLeader(PeerMethod.valueSizes, ValueSizesQuery.encode({ keys })),
-        keys.length,
-      );
+      const body = await group.callLeader(PeerMethod.valueSizes, ValueSizesQuery.encode({ keys }));
+      return unpackNumbers(body, keys.length);
     };
     const sizes = await localOrRemote(ReplicaView.of(group), () => readHere(group, keys), atLeader);
     for (const [i, size] of sizes.entries()) if (size !== ABSENT) found.set(toName(keys[i] as Uint8Array), size);

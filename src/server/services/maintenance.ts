@@ -14,7 +14,7 @@ import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { SnapshotService } from '../../backup/snapshot-stream.js';
 import { crc32 } from '../../checksum.js';
 import { errors } from '../../errors.js';
-import { features, isEnabled, NEWEST_CLUSTER_VERSION } from '../../features.js';
+import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import { activeAlarms } from '../../kv/alarms.js';
 import { completeCompaction } from '../../kv/compaction.js';
 import type { NodeServices } from '../../kv/node-services.js';
@@ -199,8 +199,8 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
     }),
     interceptor.unary(MaintenanceService.hashKV, async (request) => {
       // etcd repeats a hash after a compaction at its revision, because every compaction reads all data. Here the hash
-      // leaves out the history instead, once no member runs a release that includes it.
-      const withHistory = request.withHistory === true || !isEnabled(system.store, features.keyHashes);
+      // leaves out the history instead.
+      const withHistory = request.withHistory === true;
       const { hash, compactRevision, hashRevision } = await hashKv(services, request.revision, withHistory);
       const header = request.revision > 0 ? answers.headerNow() : answers.header(hashRevision);
       return { header, hash, compactRevision, hashRevision };

@@ -1,14 +1,11 @@
 // What workers do at a full quota, beyond the random backlogs of backlogs.test.ts.
 
 import { expect, it } from 'vitest';
-import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
 import { AlarmAction, AlarmType, KVService, MaintenanceService, SpaceReserve } from '../../../proto/gen/rpc.js';
-import { UpgradeService } from '../../../proto/gen/upgrade.js';
 import { isUsingReserve } from '../../../src/client/connection/reserve-context.js';
 import { type Client, op, type SagaStep, typed } from '../../../src/client/index.js';
 import { errors, isQuotaFull } from '../../../src/errors.js';
-import { features } from '../../../src/features.js';
 import { limits } from '../../../src/limits.js';
 import { inScene } from './recipe-scene.js';
 
@@ -162,26 +159,6 @@ it('a worker with more handlers than the reserve has keys lets them finish, and 
     expect(runs.toSorted((a, b) => a - b)).toEqual(values);
     expect(await queue.counts()).toMatchObject({ ready: 0, active: 0, dead: 0 });
   }));
-
-it.each([1, 3])('the space quota has no reserve until the upgrade is finished: %i partitions', async (partitions) => {
-  const firstClusterVersion = features.spaceReserve.since - 1;
-  const cluster = new SimCluster(1, 1, { quotaBytes: 100_000, partitions, firstClusterVersion });
-  await cluster.startAll();
-  using client = cluster.client('main');
-  const success = [...'abcdef'].map((key) => op.put(key, ''));
-  const write = () => client.call(KVService.txn, { success, reserve: SpaceReserve.FULL_RESERVE }, 'write');
-  const run = async (): Promise<void> => {
-    await client.kv.put('ballast', Buffer.alloc(95_000));
-    await expect(client.kv.put('more', Buffer.alloc(10_000))).rejects.toSatisfy(errors.noSpace.is);
-    await expect(write()).rejects.toSatisfy(errors.noSpace.is);
-    await expect(client.lease.session(5)).rejects.toSatisfy(errors.noSpace.is);
-    await client.call(UpgradeService.finish, {}, 'read');
-    expect(await write()).toMatchObject({ succeeded: true });
-    await (await client.lease.session(5)).close();
-    await expect(client.lease.grant(5)).rejects.toSatisfy(errors.noSpace.is);
-  };
-  await cluster.world.wait(run(), 30_000);
-});
 
 /** A quota of bytes also refuses a write that adds no key. */
 async function fillBytes(client: Client, sleep: (ms: number) => Promise<void>): Promise<void> {

@@ -6,7 +6,6 @@ import { GetResults } from '../../../proto/gen/remote.js';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../../proto/gen/rpc.js';
 import type { Client } from '../../../src/client/index.js';
 import { clientErrors, errors } from '../../../src/errors.js';
-import { features } from '../../../src/features.js';
 import { limits } from '../../../src/limits.js';
 import { PeerMethod } from '../../../src/multiraft/group-handle.js';
 import { Peer } from '../../../src/multiraft/transport/peer.js';
@@ -199,14 +198,6 @@ it('followers in other regions than the leader get no reads', async () => {
   const { leader, load, sent } = await start('member', ['eu', 'us', 'ap', 'af', 'sa']);
   expect((await load(5)).servers).toEqual([leader]);
   expect(sent(PeerMethod.getManyAtFollower)).toBe(0);
-});
-
-it('gets are not batched before the cluster has the feature', async () => {
-  const { outsider, load, sent } = await start();
-  const { store } = scene.services(outsider).router.system;
-  vi.spyOn(store, 'clusterVersion', 'get').mockReturnValue(features.batchedGets.since - 1);
-  await load(1, true);
-  expect([PeerMethod.getMany, PeerMethod.readRange].map(sent)).toEqual([0, CALLERS]);
 });
 
 it('a batch ends at its size limit, and the other gets are forwarded alone', async () => {

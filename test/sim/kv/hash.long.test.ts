@@ -4,7 +4,6 @@ import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { CompactionRequest } from '../../../proto/gen/rpc.js';
 import type { Client } from '../../../src/client/index.js';
-import { features } from '../../../src/features.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
 import type { Node } from '../../../src/node/reopening-node.js';
 
@@ -67,10 +66,8 @@ it.each([1, 3])('with %i partitions, no compaction changes the hash of a revisio
   expect(new Set(hashes.flat()).size).toBe(1);
 });
 
-it('includes the history, as the previous release does, until an upgrade is finished', async () => {
-  const config = { partitions: 3, replicationFactor: 3, firstClusterVersion: features.keyHashes.since - 1 };
-  const hashes = await hashesOverCompactions(new SimCluster(1, 4, config), false);
-  expect(hashes).toEqual(await hashesOverCompactions(new SimCluster(1, 4, config), true));
+it('a hash with the history changes with each compaction, and is the same on every member', async () => {
+  const hashes = await hashesOverCompactions(new SimCluster(1, 4, { partitions: 3, replicationFactor: 3 }), true);
   expect(hashes.map((each) => new Set(each).size)).toEqual([1, 1, 1]);
   expect(new Set(hashes.flat()).size).toBe(3);
 });

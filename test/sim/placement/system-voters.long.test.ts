@@ -5,7 +5,6 @@ import { peerUrlOf, SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { ClusterService, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { op } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
-import { features } from '../../../src/features.js';
 import { limits } from '../../../src/limits.js';
 import { pinSequencer } from '../../../src/placement/regions/sequencer-region.js';
 import { isJoint } from '../../../src/raft/conf-change.js';
@@ -56,14 +55,6 @@ it.each([
   [6, 6, { partitions: 1 }],
 ])('%i of %i members vote with %j', async (count, size, config) => {
   expect((await start(size, config)).voters()).toHaveLength(count);
-});
-
-it('every member votes until the upgrade is finished', async () => {
-  const { world, voters, services, wait } = await start(6, { firstClusterVersion: features.systemVoters.since - 1 });
-  expect(voters()).toHaveLength(6);
-  await wait(services().upgrade.finish('period'));
-  await world.advance(1_000);
-  expect(voters()).toHaveLength(5);
 });
 
 it('a spare voter is a full member to clients, and move-leader makes it the leader', async () => {

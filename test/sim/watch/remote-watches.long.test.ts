@@ -2,9 +2,8 @@
 
 import { afterEach, expect, it, vi } from 'vitest';
 import { RegionsScene } from '../../../jepsen-lite/sim/regions-scene.js';
-import { FollowRanges, ReadHistory } from '../../../proto/gen/remote.js';
+import { FollowRanges } from '../../../proto/gen/remote.js';
 import { op, type Watcher } from '../../../src/client/index.js';
-import { features } from '../../../src/features.js';
 import { limits } from '../../../src/limits.js';
 import { PeerMethod } from '../../../src/multiraft/group-handle.js';
 import { Peer } from '../../../src/multiraft/transport/peer.js';
@@ -50,12 +49,10 @@ async function received(watcher: Watcher): Promise<string[]> {
 }
 
 it.each([
-  ['one partition', 'a/w', features.watchFilters.since, 0, 0.05],
-  ['all partitions', 'w', features.watchFilters.since, 0, 0.05],
-  ['one partition, during an upgrade', 'a/w', features.watchFilters.since - 1, 1.9, 2.2],
-])('a member receives only the events of its watch of %s', async (_, prefix, clusterVersion, least, most) => {
+  ['one partition', 'a/w'],
+  ['all partitions', 'w'],
+])('a member receives only the events of its watch of %s', async (_, prefix) => {
   const { cluster, outsider, watch, kv } = await start();
-  vi.spyOn(scene.services(outsider).router.system.store, 'clusterVersion', 'get').mockReturnValue(clusterVersion);
   const seen = await received(watch.prefix(prefix));
   await cluster.world.advance(100);
   let bytes = 0;
@@ -67,19 +64,15 @@ it.each([
   await scene.wait(kv.put(`${prefix}1`, 'news'));
   await cluster.world.until('the event arrives', 1_000, () => seen.length > 0, 2);
   expect(seen).toEqual([`${prefix}1=news`]);
-  expect(bytes / puts / VALUE.length).toBeGreaterThan(least);
-  expect(bytes / puts / VALUE.length).toBeLessThan(most);
+  expect(bytes / puts / VALUE.length).toBeLessThan(0.05);
 });
 
 it.each([
-  ['one partition', 'a/w', true],
-  ['all partitions', 'w', true],
-  ['one partition, whose leader is of 0.3.0 and ignores the ranges', 'a/w', false],
-])('a watch resumes behind the changes of other keys in %s', async (_, prefix, isFiltered) => {
+  ['one partition', 'a/w'],
+  ['all partitions', 'w'],
+])('a watch resumes behind the changes of other keys in %s', async (_, prefix) => {
   const { cluster, outsider, watch, kv } = await start();
   Object.assign(limits, { watchCatchUpSkippedBytes: 20 * VALUE.length });
-  const { decode } = ReadHistory;
-  if (!isFiltered) vi.spyOn(ReadHistory, 'decode').mockImplementation((body) => ({ ...decode(body), ranges: [] }));
   const { revision } = await scene.wait(kv.put(prefix, 'old'));
   for (let i = 0; i < 50; i++) await scene.wait(kv.put('a/other', VALUE));
   await scene.wait(kv.put(prefix, 'new'));
@@ -90,7 +83,7 @@ it.each([
   const watcher = watch.prefix(prefix, { startRevision: revision + 1, prevKv: true });
   const { value } = await scene.wait(watcher[Symbol.asyncIterator]().next());
   expect(value?.events).toMatchObject([{ kv: { version: 2 }, prevKv: { modRevision: revision } }]);
-  expect(bytes < VALUE.length).toBe(isFiltered);
+  expect(bytes).toBeLessThan(VALUE.length);
 });
 
 async function startBusy() {

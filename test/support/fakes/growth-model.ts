@@ -137,7 +137,6 @@ export class GrowthModel {
           replicasPerMember(places, factor, count),
         ),
       quotaBytes: QUOTA,
-      exemptsCopies: true,
       hasSpaceAlarm: this.hasAlarm,
     };
   }
