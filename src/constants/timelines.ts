@@ -18,8 +18,6 @@ export const timelineLimits = {
   switchoverLagMsMax: local(2_000, [100, 2_000]),
   /** By default, a switchover may pause for this long even if a lease is very short. */
   switchoverPauseLimitMsMin: fixed(2_000, TIMEOUT),
-  /** A former primary remains a standby for this long: three polls of a regional client. */
-  standbyPeriodMsMin: fixed(3_000, SAFETY),
   /** The standbys whose URLs a primary stores, to ask them whether it has been superseded. */
   standbysRememberedMax: local(4, [1, 2]),
   /** The histories of its standbys that a member remembers as ended. For another one, a client must retry once. */

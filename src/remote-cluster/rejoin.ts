@@ -63,6 +63,7 @@ export async function rejoin(connection: Connection, options: RejoinOptions): Pr
   const saveSnapshot = (): Promise<void> =>
     options.saveSnapshot(encodeSnapshot(sourceOver(connection).base(signal), SnapshotFormat.withMovedKeys));
   const status = await connection.unary(StandbyService.status, {}, 'read', { signal });
+  if (!status.savesBeforeRejoin) throw tooOld();
   try {
     if (needsCheckBeforeStop(status, source)) await options.beforeStop?.(status);
   } catch (refusal) {
@@ -70,14 +71,9 @@ export async function rejoin(connection: Connection, options: RejoinOptions): Pr
     if (current === undefined) throw refusal;
     return { wasFollowing: true, revision: current.revision };
   }
-  // Release 0.4.0 would begin to reload such a standby in the first step. [compat:peer]
-  if (status.state === 'following' && !status.savesBeforeRejoin) {
-    if (source.length > 0) throw sourceUnsupported();
-    if (status.problem === '') return { wasFollowing: true, revision: status.revision };
-    await saveSnapshot();
-  }
   const { lost, isLoading, sourceUrls } = await step(connection, { sourceUrls: [...source], force }, signal);
-  if (sourceUrls.length < source.length) throw sourceUnsupported();
+  // The step may have reached other members than the status.
+  if (sourceUrls.length < source.length) throw tooOld();
   if (lost !== undefined) {
     await saveSnapshot();
     await options.save?.(lostChanges(connection, lost, signal), lost);
@@ -110,8 +106,11 @@ async function confirmCopying(
   return undefined;
 }
 
-const sourceUnsupported = (): Error =>
-  errors.standbyRejected('not rejoined: --source needs Hexkeep 0.5.0 or later on every member of this cluster');
+/** Such a cluster may ignore `--source`, or discard its data before the snapshot is saved. */
+const tooOld = (): Error =>
+  errors.standbyRejected(
+    'not rejoined: this cluster is too old to rejoin safely. Upgrade its members to 0.6.0, and run "kvctl upgrade finish"',
+  );
 
 /** Every step is idempotent, so it is retried like a read. */
 function step(connection: Connection, request: RejoinRequestInit, signal: AbortSignal): Promise<RejoinResponse> {

@@ -23,7 +23,7 @@
 //   them, and a member with a full disk still forwards them. Traits in method-table.ts exempt an operator's requests.
 // - "Marked" is a source that a switchover has stopped with alarms. A source that has paused is like a former primary.
 // - "Superseded" includes a restored standby, except that it refuses writes with standbyReadOnly, and reads with
-//   standbyRestored. A pair's client gets standbyReadOnly for both.
+//   standbyRestored.
 // - "Standby" includes one that has rejoined after a drill, during which it was "detached".
 // - "Other incarnation" applies only to callers that name another history, and "leaderless" only to those that require
 //   a leader. Their streams end after a delay (leaderless-streams.ts). The requests of other callers wait for a leader.
@@ -142,7 +142,7 @@ export class Serving {
   /** Throws the error with which this member refuses a request, or a message of a stream. */
   checkRequest<Req>(method: MethodInfo<Req>, request: Req, caller: Caller): void {
     const { disks } = this.#services;
-    const refusal = this.#stateRefusal(method, request, caller) ?? this.#incarnation.refusalOf(caller);
+    const refusal = this.#stateRefusal(method, request) ?? this.#incarnation.refusalOf(caller);
     if (refusal !== undefined) throw refusal;
     if (!method.acceptsStaleData(request)) {
       if (disks.isLeftBehind && needsCurrentData(method)) throw errors.memberDiskFull();
@@ -160,13 +160,13 @@ export class Serving {
   }
 
   /** The refusals of the states from "not joined" to "superseded". */
-  #stateRefusal<Req>(method: MethodInfo<Req>, request: Req, caller: Caller): Error | undefined {
+  #stateRefusal<Req>(method: MethodInfo<Req>, request: Req): Error | undefined {
     const { system } = this.#services.router;
     const { alarms, standby } = system.store;
     // Each of these states implies one of four conditions, so other requests skip the detailed checks.
     if (this.#health.hasJoined && alarms.length === 0 && !standby.isReadOnly && !isLoading(this.#services))
       return undefined;
-    return this.#methodRefusal(method) ?? switchoverRefusal(system, method, request, caller);
+    return this.#methodRefusal(method) ?? switchoverRefusal(system, method, request);
   }
 
   /** The refusals that do not depend on the request or its caller. */

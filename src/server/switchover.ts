@@ -1,7 +1,7 @@
 // What a cluster refuses once a standby has begun to take over from it (docs/design/standby.md). Its clients must not
 // renew a lease or read here, because the standby may already have expired that lease or changed that key.
 
-import { MAX_STALENESS_MS, PAIR } from '../../proto/metadata.js';
+import { MAX_STALENESS_MS } from '../../proto/metadata.js';
 import { isRestoredStandby } from '../backup/standby/pairs.js';
 import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
@@ -10,7 +10,6 @@ import { isSwitchedOver } from '../mvcc/apply/corrupt-alarm.js';
 import type { Router } from '../placement/routing/router-types.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { isPromise } from '../value-kinds.js';
-import type { Caller } from './caller.js';
 import type { MethodInfo } from './method-info.js';
 
 const isAlwaysServed = (method: MethodInfo<never>): boolean => method.isServedWithoutData || method.isStatus;
@@ -19,26 +18,20 @@ const isAlwaysServed = (method: MethodInfo<never>): boolean => method.isServedWi
 const isServedWhenDemoted = <Req>(method: MethodInfo<Req>, request: Req): boolean =>
   method.callers !== 'users' || method.standby === 'evenDemoted' || method.acceptsStaleData(request);
 
-/** The error of a refused request that has had no effect. A probe has no `metadata`. */
-function refusalOf({ store }: GroupHandle, isWrite: boolean, metadata: Caller['metadata'] | undefined): Error {
+/** The error of a refused request that has had no effect. */
+function refusalOf({ store }: GroupHandle, isWrite: boolean): Error {
   if (!isDemoted(store) || !isRestoredStandby(store.standby.failover)) return errors.switchedOver();
-  // A pair's client of release 0.5.0 waits for the other cluster only after an error that it knows. [compat:peer]
-  return isWrite || metadata?.get(PAIR) !== undefined ? errors.standbyReadOnly() : errors.standbyRestored();
+  return isWrite ? errors.standbyReadOnly() : errors.standbyRestored();
 }
 
 /** The standby's requests, status reports and the removal of the alarm are still served. */
-export function switchoverRefusal<Req>(
-  system: GroupHandle,
-  method: MethodInfo<Req>,
-  request: Req,
-  caller?: Caller,
-): Error | undefined {
+export function switchoverRefusal<Req>(system: GroupHandle, method: MethodInfo<Req>, request: Req): Error | undefined {
   const { store } = system;
   const isRefused = isSwitchedOver(store)
     ? method.callers === 'users' || method.isWrite(request)
     : isDemoted(store) && !isServedWhenDemoted(method, request);
   if (!isRefused || isAlwaysServed(method)) return undefined;
-  return method.isStream ? errors.switchingOver() : refusalOf(system, method.isWrite(request), caller?.metadata);
+  return method.isStream ? errors.switchingOver() : refusalOf(system, method.isWrite(request));
 }
 
 /**
@@ -56,7 +49,7 @@ export function unlessSwitchedOver<Req, Res>(
     if (isServedWhenDemoted(method, request) && metadata.get(MAX_STALENESS_MS) === undefined) return response;
     // The write has passed the fence, so the standby has it.
     if (!method.waits && method.isWrite(request)) return response;
-    const refusal = (): Error => (method.waits ? errors.switchingOver() : refusalOf(router.system, false, metadata));
+    const refusal = (): Error => (method.waits ? errors.switchingOver() : refusalOf(router.system, false));
     return hasSwitchedOver(router.system).then(
       (has) => (has ? Promise.reject(refusal()) : response),
       // A waiter has written its key, so its error must not say that it had no effect.

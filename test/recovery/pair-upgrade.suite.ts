@@ -1,4 +1,4 @@
-// A pair of an earlier release is upgraded one side at a time, and goes through its procedures while the releases differ.
+// A pair of the last release is upgraded one side at a time, and goes through its procedures while the releases differ.
 
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -8,13 +8,10 @@ import { RegionalClient, textOf } from '../../src/client/index.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { KVD, ROOT } from '../support/harness/paths.js';
 import { cleanEnvironment } from '../support/harness/programs.js';
-import { cachedBuild, hasRelease, kvdOf, RELEASE_0_4, RELEASE_0_5 } from '../support/harness/release.js';
+import { cachedBuild, hasRelease, kvdOf, RELEASE_0_6 } from '../support/harness/release.js';
 
 const POLL = { timeout: 30_000, interval: 200 };
-const CASES = [
-  { name: '0.4.0', commit: RELEASE_0_4 },
-  { name: '0.5.0', commit: RELEASE_0_5 },
-].flatMap((release) => ['standby', 'source'].map((side) => ({ ...release, side })));
+const SIDES = ['standby', 'source'];
 
 /** Runs the kvctl of the checkout `build`. Rejects unless it succeeds. */
 async function kvctl(build: string, { endpoints, folder }: Cluster, ...args: string[]): Promise<string> {
@@ -30,9 +27,9 @@ async function upgrade(cluster: Cluster): Promise<void> {
   await cluster.startAll();
 }
 
-it.skipIf(!hasRelease(RELEASE_0_4)).each(CASES)('upgrades the $side of $name first', async ({ commit, side }) => {
-  const release = await cachedBuild(commit);
-  const options = { kind: 'hexkeep', size: 1, kvd: await kvdOf(commit) } as const;
+it.skipIf(!hasRelease(RELEASE_0_6)).each(SIDES)('upgrades the %s first', async (side) => {
+  const release = await cachedBuild(RELEASE_0_6);
+  const options = { kind: 'hexkeep', size: 1, kvd: await kvdOf(RELEASE_0_6) } as const;
   await using source = await Cluster.start(options);
   await using standby = await Cluster.start({ ...options, flags: [`--standby-of=http://${source.endpoints[0]}`] });
   onTestFailed(() => void process.stderr.write(source.logs() + standby.logs()));
@@ -68,9 +65,6 @@ it.skipIf(!hasRelease(RELEASE_0_4)).each(CASES)('upgrades the $side of $name fir
   await upgrade(upgraded);
   await expectCopying(standby);
   await switchOverAndBack();
-  // From here on, the clusters differ in their versions too.
-  await kvctl(ROOT, upgraded, 'upgrade', 'finish');
-  await switchOverAndBack();
 
   await stop(standby);
   await write();
@@ -89,7 +83,5 @@ it.skipIf(!hasRelease(RELEASE_0_4)).each(CASES)('upgrades the $side of $name fir
   await upgrade(outdated);
   await expectCopying(standby);
   await switchOverAndBack();
-  await kvctl(ROOT, outdated, 'upgrade', 'finish');
-  await expectCopying(standby);
   expect((await client.kv.prefix('eu/')).kvs.map(({ key }) => textOf(key))).toEqual(written.sort());
 });

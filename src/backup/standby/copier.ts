@@ -10,7 +10,6 @@ import { TxnDecision, TxnName } from '../../../proto/gen/txn.js';
 import { SECRET_BYTES } from '../../auth/auth.js';
 import { randomBytes } from '../../auth/passwords.js';
 import { errors } from '../../errors.js';
-import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { isRecordedAsStep } from '../../kv/time/recorder.js';
 import { limits } from '../../limits.js';
@@ -116,8 +115,8 @@ export class Copier {
     const { limits: named } = whole;
     const users = whole.usersAhead ?? whole.users;
     const { standby } = this.partition.store;
-    // The upgrade has just been finished.
-    if (standby.role.since === 0 && isEnabled(this.system.store, features.partitionedStandby)) await this.roles.align();
+    // A batch needs a role, and a new or converted standby has none until its leader has logged the first.
+    if (standby.role.since === 0) await this.roles.align();
     // Users come first, so that new keys are never readable under older permissions.
     if (users !== undefined || named !== undefined) {
       const secret = randomBytes(this.#services.runtime.random, SECRET_BYTES);
@@ -159,7 +158,7 @@ export class Copier {
   }
 
   /**
-   * Logs idempotency records as a decision without participants, which every release applies in the same way. A record
+   * Logs idempotency records as a decision without participants. A record
    * does not name its keys, so every partition gets it.
    */
   storeRecords(records: readonly DecidedAnswer[]): Promise<void> {

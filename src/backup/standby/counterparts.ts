@@ -16,7 +16,7 @@ import type { Runtime } from '../../runtime/ports.js';
 import { retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { runWithin } from '../../runtime/within.js';
-import { comesFrom, describedRole, hasHandedOver, isNewStandby, isPrimary, type Role, roleOf } from './epochs.js';
+import { comesFrom, describedRole, hasHandedOver, isPrimary, type Role, roleOf } from './epochs.js';
 import type { Failover } from './failover.js';
 import type { SourceFinder, StandbySource } from './follower.js';
 import { isSameCluster, leadsTo, othersIn, sharesUrl } from './pairs.js';
@@ -34,7 +34,7 @@ export interface Exchanged {
   readonly followProblem: string;
 }
 
-/** A response from the URLs of a counterpart. Without a role, one of the two clusters has no epochs. */
+/** A response from the URLs of a counterpart. It has no role if that is etcd, or below cluster version 9. */
 export interface Meeting {
   readonly role: Role | undefined;
 }
@@ -139,13 +139,12 @@ export class Counterparts implements SourceFinder {
     await withControl(source, this.#source, (control) => this.exchange(control, {}, signal));
   }
 
-  /** Sends this cluster's role, and acts on the other's. Resolves to undefined if either has no epochs. */
+  /** Sends this cluster's role, and acts on the other's. Resolves to undefined if the other has no epochs. */
   async exchange(
     control: SourceControl | undefined,
     request: ExchangeRequestInit,
     signal: AbortSignal,
   ): Promise<Exchanged | undefined> {
-    if (!this.#failover.hasEpochs) return undefined;
     const response = await control?.exchange?.({ ...request, sender: this.#failover.role }, signal);
     if (response?.role === undefined) return undefined;
     const role = roleOf(response.role);
@@ -183,7 +182,6 @@ export class Counterparts implements SourceFinder {
   async #meetAt(source: StandbySource, known: Counterpart, signal: AbortSignal): Promise<Role | undefined> {
     try {
       const exchanged = await withControl(source, known, (control) => this.exchange(control, {}, signal));
-      if (!this.#failover.hasEpochs) await describe(source, known, signal);
       return exchanged?.role;
     } catch (error) {
       if (isOutage(error)) throw error;
@@ -195,7 +193,7 @@ export class Counterparts implements SourceFinder {
 
   async #describedAt(source: StandbySource, known: Counterpart, signal: AbortSignal): Promise<Role | undefined> {
     const described = await describe(source, known, signal);
-    if (described === undefined || !this.#failover.hasEpochs) return undefined;
+    if (described === undefined) return undefined;
     const role = describedRole(described, known, this.#failover.role.cluster);
     // Only the stored URLs show that another cluster has taken the place of the known one.
     if (role.cluster !== known && !isAt(source, known)) throw leadsElsewhere(source);
@@ -248,7 +246,7 @@ export class Counterparts implements SourceFinder {
     const twins = othersIn(this.#failover.state).filter(
       (one) => one.clusterId === cluster.clusterId && one.urls.length > 0,
     );
-    if (twins.length === 0 || isNewStandby(other)) return false;
+    if (twins.length === 0 || other.isLoading) return false;
     const at = twins.findIndex((one) => isSameCluster(one, cluster) && sharesUrl(one, cluster));
     const isAnother = (found: Counterpart): boolean => !isSameCluster(found, cluster) || !sharesUrl(found, cluster);
     const isHeard = (one: Counterpart): boolean => isAnother(this.#sightings.of(one)?.role.cluster ?? cluster);

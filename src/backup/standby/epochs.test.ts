@@ -42,7 +42,7 @@ it('lets a source remember each of its own standbys once', () => {
   expect(newsOf(source, standby(C, { counterpart: B }))).toBeUndefined();
 });
 
-it('yields to the description of a cluster of 0.4.0 only if that is the stored standby', () => {
+it('yields to the description of a cluster without a standing only if that is the stored standby', () => {
   const known = { ...B, urls: ['http://b'] };
   const source = primary(A, { standbys: [known] });
   const [own, stranger] = [B, C].map((one) =>

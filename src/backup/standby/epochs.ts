@@ -33,7 +33,8 @@ export const roleOf = (role: ClusterRole): Role => ({
 export function describedRole(described: DescribeResponse, known: Counterpart, own: Counterpart): Role {
   const { clusterId, incarnationId, epoch, isStandby, standing, superseded } = described;
   const isKnown = isLaterHistory(described, known);
-  // Release 0.4.0 does not describe its pair, so only the stored cluster itself counts. [compat:peer]
+  // A cluster without a standing names no pair, so only the stored cluster itself counts. To ignore its promotion
+  // would leave two clusters serving.
   const isPaired = standing === Standing.UNKNOWN ? isKnown : describesAsOwn(described, own);
   const hasPair = standing === Standing.PAIRED || (standing === Standing.UNKNOWN && epoch > 0);
   return {
@@ -58,10 +59,6 @@ const isUnchanged = (a: Counterpart | undefined, b: Counterpart): boolean =>
 
 /** Whether the cluster serves, or may resume by itself. */
 export const isPrimary = ({ isReadOnly, state }: Role): boolean => !isReadOnly || state.pause !== undefined;
-
-/** Whether the cluster gets all its data from its source now. Release 0.4.0 shows that only by its revision. [compat:peer] */
-export const isNewStandby = ({ isLoading, isReadOnly, revision }: Role): boolean =>
-  isLoading || (isReadOnly && revision <= 1);
 
 /** Whether the pair's clients have used the cluster. They do not use a detached one, so a drill leaves no trace. */
 export const hasServedPair = (role: Role): boolean =>
@@ -172,7 +169,7 @@ export function newsOf(own: Role, other: Role): Partial<FailoverState> | undefin
   }
   if (isPrimary(other) || !follows(other, own)) return undefined;
   // A standby from before a drill still follows the detached copy. To store it would open that copy to the pair's clients.
-  if (isDetached(own.state) && !isNewStandby(other)) return undefined;
+  if (isDetached(own.state) && !other.isLoading) return undefined;
   if (!isRaised && standbys.some((one) => isUnchanged(one, other.cluster))) return undefined;
   // An entry with other URLs stays, because `other` may be a copy that has started while the real standby is down.
   const isOutdated = (one: Counterpart): boolean =>

@@ -2,7 +2,6 @@
 
 import { Counterpart, FailoverState } from '../../../proto/gen/standby.js';
 import { errors, messageOf } from '../../errors.js';
-import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import { clientIncarnationOf } from '../../multiraft/switched-over.js';
@@ -34,25 +33,19 @@ export class Failover {
   readonly #services: Services;
   readonly #copier: Copier;
   readonly #queue = new SerialQueue();
-  /** When this leader last handed over, on the monotonic clock. */
-  handedOverAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(services: Services, copier: Copier) {
     this.#services = services;
     this.#copier = copier;
   }
 
-  get hasEpochs(): boolean {
-    return isEnabled(this.#copier.system.store, features.failoverEpochs);
-  }
-
   get state(): FailoverState {
     const { role, phase, isReadOnly } = this.#copier.partition.store.standby;
     // A partition recovery may have emptied the first partition of a restored cluster.
     const stored = role.failover ?? this.#copier.system.store.standby.role.failover;
-    // A promotion from before cluster version 9 counts as the first.
+    // A promotion from before cluster version 9 counts as the first. [compat:data]
     if (stored === undefined) return { ...FailoverState.empty(), epoch: Number(phase === StandbyPhase.promoted) };
-    // The next change of the role corrects what a drill under release 0.5.0 has left. [compat:data]
+    // The stored `hasServed` may stem from a drill, which does not count. The next change of the role corrects it. [compat:data]
     return isReadOnly ? { ...stored, hasServed: isFormerPrimary(stored) } : stored;
   }
 
@@ -224,7 +217,6 @@ export class Failover {
       const epoch = standby.state.epoch + 1;
       const decision = { epoch, counterpart: standby.cluster, handedOver: true, forkRevision: revision };
       await this.record({ ...decision, pause: undefined, standbys: [], detached: false });
-      this.handedOverAtMs = this.#services.runtime.clock.monotonicMs();
       this.#services.runtime.logger.info(
         { epoch, revision },
         'standby: switched over; this cluster is now the standby',

@@ -37,7 +37,7 @@ export const DIVERGED_RETRY_MS = 60_000;
 /** How many times longer than an attempt that lacked space the pause after it is. */
 const REFUSED_PAUSE_RATIO = 4;
 
-/** etcd and releases up to 0.4.0 send their users only once the stream has caught up, so a second stream begins there. */
+/** A source such as etcd sends its users only once the stream has caught up, so a second stream begins there. */
 async function withUsersAhead(batch: ChangeBatch, source: ChangeSource, signal: AbortSignal): Promise<ChangeBatch> {
   if (batch.usersAhead !== undefined || batch.sourceRevision <= batch.after) return batch;
   for await (const { users } of source.follow(batch.sourceRevision, signal))

@@ -15,7 +15,7 @@ export interface Layout extends Pick<RoutingTable, 'rules' | 'slots' | 'placed'>
 
 /** The layout of a standby with this table and at most `partitions` partitions. It keeps slots that it cannot take. */
 export function layoutFor(source: SnapshotRouting, table: RoutingTable, partitions: number): Layout {
-  // Releases before 0.4.0 send neither slots nor the partitions of rules.
+  // A snapshot's head may name neither slots nor the partitions of rules. Placed keys must stay in their regions even then.
   const rules = source.placement.map((rule, i) => ({ ...rule, partition: rule.partition || FIRST_PARTITION + 1 + i }));
   const placed = rules.flatMap(({ prefixes, partition }) => prefixes.map((prefix) => ({ prefix, partition })));
   // A source with one partition may have no revisions to spare for a merge.

@@ -1,4 +1,4 @@
-// Chooses the partitions of a standby whose source does not name its own: etcd, or a release before 0.4.0.
+// Chooses the partitions of a standby whose source does not name its own, such as etcd.
 
 import { type SnapshotBlock, type SnapshotHead, SnapshotRouting } from '../../../proto/gen/snapshot.js';
 import type { PlannedMember } from '../../placement/space/first-placement.js';

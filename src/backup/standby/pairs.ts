@@ -5,12 +5,11 @@ import { type DescribeResponse, type DescribeResponseInit, Standing } from '../.
 import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { Counterpart, FailoverState } from '../../../proto/gen/standby.js';
 import { crc32 } from '../../checksum.js';
-import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 
-type System = Pick<MvccStore, 'standby' | 'abandoned' | 'memberTable' | 'clusterVersion'>;
+type System = Pick<MvccStore, 'standby' | 'abandoned' | 'memberTable'>;
 
 export const isSameCluster = (a: Counterpart | undefined, b: Counterpart): boolean =>
   a?.clusterId === b.clusterId && a.incarnationId === b.incarnationId;
@@ -57,18 +56,18 @@ export const restoredStandbyState = (restored: FailoverState, urls: readonly str
 
 /** Whether the cluster is a restored standby whose rejoin has not begun to replace its data. */
 export const isRestoredStandby = (state: FailoverState): boolean =>
-  // A restore by release 0.4.0 has stored no pair. [compat:data]
+  // An old restore may have stored no pair. [compat:data]
   state.superseded && (isRestored(state) || state.counterpart?.clusterId === 0n);
 
 /** Whether the cluster has neither been promoted nor met a standby since its restore. */
 export const isOnlyRestored = (state: FailoverState): boolean =>
   isRestored(state) && !hasMetStandby(state) && state.counterpart === undefined;
 
-export function standingOf({ standby: { failover, phase }, abandoned, clusterVersion }: System): Standing {
+export function standingOf({ standby: { failover, phase }, abandoned }: System): Standing {
   if (isDetached(failover)) return Standing.DETACHED;
   if (failover.counterpart !== undefined || hasMetStandby(failover)) return Standing.PAIRED;
-  if (phase !== StandbyPhase.none || !isEnabled({ clusterVersion }, features.failoverEpochs)) return Standing.UNKNOWN;
-  // The skipped revisions are all that shows a restore by release 0.4.0. [compat:data]
+  if (phase !== StandbyPhase.none) return Standing.UNKNOWN;
+  // The skipped revisions are all that shows an old restore that has stored no pair. [compat:data]
   return isRestored(failover) || abandoned.ranges.length > 0 ? Standing.RESTORED : Standing.UNPAIRED;
 }
 

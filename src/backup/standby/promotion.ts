@@ -25,8 +25,8 @@ const TIMEOUT_MS_DEFAULT = 30_000;
 /** kvctl sends the sum of --timeout and --quiet-period, each of which is at most an hour. */
 const TIMEOUT_MS_MAX = 7_200_000;
 
-export const RECORDS_NOT_COPIED =
-  "The source's idempotency records were not copied, which needs release 0.4.0 there and a finished upgrade here. A write from before the promotion is applied again if it is repeated.";
+const RECORDS_NOT_COPIED =
+  'The source serves no idempotency records, so a write from before the promotion is applied again if it is repeated.';
 
 export const NOT_A_STANDBY = "this cluster is not a standby: give the standby's addresses in --endpoints";
 export const DETACHED_COPY =

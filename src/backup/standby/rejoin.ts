@@ -37,8 +37,7 @@ interface Leader {
 /**
  * Every cluster that needs a reload first becomes superseded, so that it neither serves nor copies.
  *
- * Invariant: it then changes no key until a caller has confirmed that it has saved exactly `#lost`. Only kvctl 0.4.0
- * need not confirm, for a standby that is merely behind.
+ * Invariant: it then changes no key until a caller has confirmed that it has saved exactly `#lost`.
  */
 export class Rejoin {
   readonly #services: StandbyServices;
@@ -47,8 +46,6 @@ export class Rejoin {
   readonly #store: MvccStore;
   /** Belongs to the newest request. */
   #step = new AbortController();
-  /** Whether the newest command has `--force`, which kvctl 0.5.0 says only in its first request. [compat:peer] */
-  #isForced = false;
 
   constructor(services: StandbyServices, access: CounterpartAccess, leader: Leader) {
     this.#services = services;
@@ -78,16 +75,15 @@ export class Rejoin {
     this.#step = new AbortController();
   }
 
-  async serve({ list, saved, sourceUrls, force, savesSnapshot }: RejoinRequest): Promise<RejoinResponseInit> {
+  async serve({ list, saved, sourceUrls, force: isForced, savesSnapshot }: RejoinRequest): Promise<RejoinResponseInit> {
     const { failover, counterparts, follower } = this.#leader;
+    if (!savesSnapshot) throw refusal("this kvctl would save no snapshot of the cluster's data. Use a current kvctl");
     // A promotion has cancelled the earlier requests, but a command that was running may still send its next one.
     if (this.#leader.isPromoting) throw refusal('a promotion is in progress. Run the command again if that fails');
     this.cancelStep();
     const step = this.#step.signal;
-    if (list === undefined && saved === undefined) this.#isForced = force;
-    const isForced = force || this.#isForced;
     if (isPrimary(failover.role)) await counterparts.askAgain();
-    if (sourceUrls.length > 0) await this.#bind(sourceUrls, force, step);
+    if (sourceUrls.length > 0) await this.#bind(sourceUrls, isForced, step);
     if (isDetached(failover.state)) throw refusal(DETACHED_COPY);
     if (isPrimary(failover.role))
       throw refusal(
@@ -97,17 +93,16 @@ export class Rejoin {
       throw refusal('this cluster was restored. Name its source with --source');
     if (list !== undefined) return this.#withinTimeout((source) => this.#listCompacted(source, list));
     const isBehind = sourceUrls.length === 0 && !failover.state.superseded && (await this.#isBehind());
-    if (isBehind) await this.#readOwnKeys();
-    if (isBehind)
+    if (isBehind) {
+      await this.#readOwnKeys();
       await this.#change(step, () => {
         if (isPrimary(failover.role)) throw refusal('this cluster has just been promoted');
         return failover.record({ superseded: true, forkRevision: this.#store.revision });
       });
+    }
     // A demotion knows its final revision only when it is complete, and a last batch may still be on its way.
     await follower.copier.idle();
     await follower.copier.roles.align();
-    // kvctl 0.4.0 would demand a file, and save only an empty list in it. [compat:peer]
-    if (isBehind && !savesSnapshot) await this.#begin(this.#lost, isForced, step);
     if (failover.state.superseded && (saved !== undefined || this.#isLoading)) await this.#begin(saved, isForced, step);
     return { lost: this.#lost, isLoading: this.#isLoading, sourceUrls };
   }
@@ -228,8 +223,7 @@ export class Rejoin {
       checkCanReload(saved, roleOf(probed.role));
     await this.#change(step, async () => {
       const lost = this.#lost;
-      // kvctl 0.4.0 sends no role.
-      const isSaved = lost?.upTo === saved?.upTo && [0, lost?.role].includes(saved?.role);
+      const isSaved = lost?.upTo === saved?.upTo && lost?.role === saved?.role;
       if (isPrimary(failover.role) || (lost !== undefined && !isSaved))
         throw refusal('this cluster has changed since it was saved. Run the command again');
       if (!failover.state.superseded) return;

@@ -23,7 +23,7 @@ import {
 export interface ReloadSource {
   readonly changes: ChangeSource;
   readonly readKeys: ReadKeys;
-  /** Makes the source continue well above this cluster's revision, unless it is etcd or older than 0.4.0. */
+  /** Makes the source continue well above this cluster's revision, unless it is etcd or below cluster version 9. */
   skipRevisions(): Promise<unknown>;
 }
 

@@ -1,18 +1,13 @@
 // Raises the revision of a cluster that serves, so that a rejoining standby can write below it (docs/design/standby.md).
 
-import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import { packNumbers } from '../../multiraft/transport/wire.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
-import type { Revisions } from '../../sequencer/sequencer.js';
 import { proposeTo } from './batch-log.js';
 import type { Copier } from './copier.js';
-
-/** It leaves room for the writes that share its request to the sequencer. */
-const SHORT_SKIP = limits.revisionSkipMax / 2;
 
 /** Resolves once later writes get revisions above `revision`. No request of a client fails or waits for it. */
 export async function skipRevisions(
@@ -27,20 +22,6 @@ export async function skipRevisions(
   // A5: a member refuses a revision that is far above the bound, until it has applied the entry.
   if (revision - (await revisions.current()) > limits.revisionSkipMax)
     await sleep(runtime.timers, retryPauses.unreachableMs);
-  await takeUpTo(revisions, revision);
-}
-
-/** A sequencer of release 0.5.0 refuses a long skip, so it gets several short ones. [compat:peer] */
-export async function takeUpTo(revisions: Pick<Revisions, 'current' | 'take'>, revision: number): Promise<void> {
-  let countMax = Number.POSITIVE_INFINITY;
-  let last = await revisions.current();
-  while (last < revision) {
-    const count = Math.min(countMax, revision - last);
-    try {
-      last = (await revisions.take(count)) + count - 1;
-    } catch (error) {
-      if (!errors.implausiblePeerRevision.is(error) || count <= SHORT_SKIP) throw error;
-      countMax = SHORT_SKIP;
-    }
-  }
+  const count = revision - (await revisions.current());
+  if (count > 0) await revisions.take(count);
 }

@@ -8,7 +8,6 @@ import type { ClusterIdentity } from '../../../proto/identity.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
-import { awaitFeature, features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
@@ -26,7 +25,6 @@ export interface Promotion {
   /** The revisions at which clients may have seen changes that this cluster lacks. */
   readonly abandoned?: AbandonedRange | undefined;
   readonly succession?: Succession | undefined;
-  /** It is stored only from cluster version 9 on. */
   readonly failover?: FailoverStateInit | undefined;
 }
 
@@ -68,8 +66,7 @@ export class Roles {
     return this.#log.exclusively(async () => {
       if (this.#standby.phase !== StandbyPhase.loading) return this.#align();
       await this.#complete();
-      if (this.#hasRoles) await this.#enter(StandbyPhase.following, { removedRevision, compactRevision });
-      else await this.#logStep(CommandKind.standbyLoaded, removedRevision, compactRevision);
+      await this.#enter(StandbyPhase.following, { removedRevision, compactRevision });
       await this.#align();
     });
   }
@@ -89,8 +86,7 @@ export class Roles {
         ? this.#standby.role.delivery
         : { ...deliveryOf(store), revision: 0 };
       const change = { revision: at, compactRevision, abandoned, succession: bytesOf(succession), failover, delivery };
-      if (this.#hasRoles) await this.#enter(StandbyPhase.promoted, change);
-      else await this.#logStep(CommandKind.standbyPromote, at, compactRevision, succession);
+      await this.#enter(StandbyPhase.promoted, change);
       await this.#align();
     });
   }
@@ -101,7 +97,6 @@ export class Roles {
    */
   demote({ source, failover }: Demotion): Promise<number> {
     return this.#log.exclusively(async () => {
-      await awaitFeature(this.#log.system, features.failoverEpochs);
       const { isReadOnly, phase, role, succession } = this.#standby;
       await this.#enter(isReadOnly ? phase : StandbyPhase.following, {
         ...role,
@@ -119,7 +114,6 @@ export class Roles {
   /** Returns a standby to the phase `loading`. It keeps its keys and leases, and drops its idempotency records. */
   reload(failover?: FailoverStateInit): Promise<void> {
     return this.#log.exclusively(async () => {
-      await awaitFeature(this.#log.system, features.failoverEpochs);
       if (!this.#standby.isReadOnly) throw errors.standbyRejected('this cluster is not a standby');
       await this.#complete();
       await this.#enter(StandbyPhase.loading, { failover });
@@ -138,7 +132,6 @@ export class Roles {
   /** Changes only the state of failovers, in the first partition and the system group. */
   record(failover: FailoverStateInit): Promise<void> {
     return this.#log.exclusively(async () => {
-      await awaitFeature(this.#log.system, features.failoverEpochs);
       await this.#decide({ ...this.#standby.role, failover });
       await this.#tellSystem();
     });
@@ -159,7 +152,7 @@ export class Roles {
     if (this.#standby.isReadOnly) await this.#log.complete();
   }
 
-  /** Whether a role has set the phase. Otherwise the commands of cluster version 8 have. */
+  /** Whether a role has set the phase. Otherwise `standbyBegin` has, or a step from before cluster version 9. */
   get #hasRoles(): boolean {
     return this.#standby.role.since > 0;
   }
@@ -180,8 +173,7 @@ export class Roles {
     await system.readIndex();
     if (!this.#hasRoles) {
       await this.#alignSteps();
-      if (standby.isReadOnly && isEnabled(system.store, features.partitionedStandby))
-        await this.#enter(standby.phase, {});
+      if (standby.isReadOnly) await this.#enter(standby.phase, {});
     }
     if (standby.role.isDraining) await this.#drain();
     if (standby.isReadOnly) await this.#log.awaitGroups(this.#tellPartitions());
@@ -224,13 +216,10 @@ export class Roles {
     });
   }
 
-  // ---- below cluster version 9, where a standby has one partition ----
-
-  async #logStep(kind: CommandKind, revision: number, compactRevision: number, succession?: Succession): Promise<void> {
-    const step = encodeStep(this.#standby.step, revision, compactRevision);
-    await this.#log.term.log(kind, Buffer.concat([step, bytesOf(succession)]));
-  }
-
+  /**
+   * Brings the system group to the phase of a first partition that has no role yet. Stored data can be in any phase, because a
+   * stop may have come between the two groups' entries. [compat:data]
+   */
   async #alignSteps(): Promise<void> {
     const { system, partition } = this.#log;
     while (system.store.standby.phase < this.#standby.phase && system.store.standby.role.since === 0) {

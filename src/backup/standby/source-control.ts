@@ -16,18 +16,19 @@ export interface SourceControl {
   leaseTimes(ids: readonly bigint[], signal: AbortSignal): Promise<ReadonlyMap<bigint, LeaseTimes>>;
   /**
    * Makes the source refuse writes until an operator disarms its alarm. Resolves to false if it still accepts
-   * deletions, as Hexkeep does below cluster version 6.
+   * deletions.
    */
   fence(signal: AbortSignal): Promise<boolean>;
-  /** Rejects, without changing anything, if `switchOver` would not make this standby the only cluster that serves. */
-  checkSwitchover?(standbyId: bigint, signal: AbortSignal): Promise<void>;
-  /** Like `fence`, but the source also refuses reads, watches and keep-alives. `standbyId` is an incarnation ID. */
-  switchOver?(standbyId: bigint, signal: AbortSignal): Promise<void>;
   /** The incarnation ID that the source's clients see. Undefined for etcd. */
   incarnationId?(signal: AbortSignal): Promise<bigint | undefined>;
-  /** The next idempotency records of every group. Undefined for etcd and releases before 0.4.0. @internal */
+  /** The next idempotency records of every group. Undefined for a source that serves none, such as etcd. @internal */
   records?(positions: readonly RecordPosition[], signal: AbortSignal): Promise<readonly RecordPage[] | undefined>;
-  /** Undefined for etcd, releases before 0.4.0, and a cluster that `switchOver` has marked. @internal */
+  /**
+   * Undefined for a cluster without this method, such as etcd, and for one with the mark of a switchover. The step CHECK
+   * rejects at such a mark instead.
+   *
+   * @internal
+   */
   exchange?(request: ExchangeRequestInit, signal: AbortSignal): Promise<ExchangeResponse | undefined>;
   /** Needs no login. Undefined for etcd. @internal */
   describe?(signal: AbortSignal): Promise<DescribeResponse | undefined>;

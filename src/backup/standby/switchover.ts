@@ -10,11 +10,10 @@ import { errors, messageOf } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { ttlSecondsOf } from '../../mvcc/format/snapshot-lease.js';
 import type { Runtime } from '../../runtime/ports.js';
-import { sleep } from '../../runtime/sleep.js';
 import { within } from '../../runtime/within.js';
 import type { ChangeSource } from '../changes/source.js';
 import type { Exchanged } from './counterparts.js';
-import { type Paired, promotionTimeoutMs, RECORDS_NOT_COPIED } from './promotion.js';
+import { type Paired, promotionTimeoutMs } from './promotion.js';
 import { RecordCopy } from './record-copy.js';
 import type { SourceControl } from './source-control.js';
 
@@ -24,13 +23,15 @@ const OUTCOMES = {
   paused: 'The source resumes by itself, and the switchover can be run again',
   handingOver:
     'Either the source resumes, or this cluster takes over as soon as the two reach each other: run the switchover again',
-  // The mark is never removed here, because the next leader may already rely on it.
-  marked:
-    'The source may now refuse its clients: run the switchover again, or give it up with "kvctl alarm disarm" at the source',
 } as const;
 
 const FOLLOW_ADVICE =
   "Its members need the --standby-* flags for this cluster's TLS and login, and must reach its advertised client URLs";
+
+const HAS_NO_ROLE =
+  'the source cannot hand over, because it is etcd or below cluster version 9. Finish the upgrade of a Hexkeep source, or stop its clients and use "kvctl standby promote --fence-source"';
+const IS_MARKED =
+  'an earlier switchover has stopped the source with alarms. If that has promoted another standby, follow that cluster instead. Otherwise run "kvctl alarm disarm" at the source, or "kvctl standby promote --force" here';
 
 /** One attempt. The follower must be stopped. */
 export class Switchover {
@@ -41,12 +42,12 @@ export class Switchover {
   readonly #stop = new AbortController();
   readonly #signal = this.#stop.signal;
   readonly #deadlineMs: number;
-  readonly #warnings: string[] = [];
   #stage: keyof typeof OUTCOMES = 'preparing';
   #shortestTtlMs = Number.POSITIVE_INFINITY;
   /** When the source was asked to stop serving, on the monotonic clock. */
   #pausedAtMs: number | undefined;
-  #isFollowed = true;
+  /** Empty if the former source can follow this cluster. */
+  #followWarning = '';
 
   constructor(parts: Paired, request: StandbyPromoteRequest, runtime: Runtime) {
     this.#parts = parts;
@@ -79,25 +80,23 @@ export class Switchover {
     await follower.copier.roles.align();
     return {
       revision: follower.copier.partition.store.revision,
-      warning: this.#warnings.join(' '),
-      swapped: this.#isFollowed,
+      warning: this.#followWarning,
+      swapped: this.#followWarning === '',
       pauseMs: this.#pausedAtMs === undefined ? 0 : Math.ceil(this.#nowMs - this.#pausedAtMs),
     };
   }
 
   async #steps(source: ChangeSource, control: SourceControl | undefined): Promise<void> {
-    if (control?.switchOver === undefined) throw new Error('this source cannot be switched over');
-    const checked = await this.#send(control, { step: SwitchoverStep.CHECK });
-    if (checked === undefined) return this.#markSource(source, control);
+    if (control === undefined) throw new Error(HAS_NO_ROLE);
+    const checked = await this.#send(control, { step: SwitchoverStep.CHECK }).catch((error: unknown) => {
+      throw errors.switchedOver.is(error) ? new Error(IS_MARKED) : error;
+    });
+    if (checked === undefined) throw new Error(HAS_NO_ROLE);
     if (checked.followProblem !== '') {
       const problem = `source cannot follow this cluster (${checked.followProblem}). ${FOLLOW_ADVICE}`;
       if (this.#request.requireSwap) throw new Error(`the ${problem}`);
-      this.#warnings.push(`The former ${problem}.`);
-      this.#isFollowed = false;
+      this.#followWarning = `The former ${problem}.`;
     }
-    // A client of 0.3.0 returns only to a cluster that it has seen as a standby. [compat:peer]
-    const waitMs = this.#parts.failover.handedOverAtMs + limits.standbyPeriodMsMin - this.#nowMs;
-    if (waitMs > 0) await sleep(this.#runtime.timers, waitMs, this.#signal);
     await this.#copyBacklog(source, control);
     await this.#swap(source, control);
   }
@@ -133,23 +132,6 @@ export class Switchover {
     throw tooLong;
   }
 
-  /** Below cluster version 9, CORRUPT alarms stop the source, and it does not become a standby. [compat:peer] */
-  async #markSource(source: ChangeSource, control: SourceControl): Promise<void> {
-    const { failover } = this.#parts;
-    const signal = this.#signal;
-    const standbyId = failover.role.cluster.incarnationId;
-    this.#isFollowed = false;
-    await control.checkSwitchover?.(standbyId, signal);
-    await this.#copyBacklog(source, control);
-    this.#stage = 'marked';
-    this.#pausedAtMs = this.#nowMs;
-    await control.switchOver?.(standbyId, signal);
-    const incarnationId = await control.incarnationId?.(signal);
-    await this.#copyRest(source, control, (await source.status(signal)).revision);
-    signal.throwIfAborted();
-    await failover.succeed(incarnationId);
-  }
-
   /**
    * Clients wait from the pause until the promotion, so the backlog is copied before that. A busy source is always a
    * little ahead, so this ends once the standby has reached a revision that the source had a moment ago.
@@ -182,6 +164,6 @@ export class Switchover {
       hasUsers ||= batch.users !== undefined;
       if (hasLeases && hasUsers && batch.revision >= finalRevision) break;
     }
-    if (!(await this.#records.run(control, 'complete', this.#signal))) this.#warnings.push(RECORDS_NOT_COPIED);
+    await this.#records.run(control, 'complete', this.#signal);
   }
 }

@@ -4,10 +4,7 @@
 import type { DescribeResponse } from '../../../proto/gen/hexkeep.js';
 import { type ClusterIdentity, formatIdentity, isSameHistory } from '../../../proto/identity.js';
 
-/**
- * What a member has said about its cluster. Only the cluster ID is known of etcd and of releases before 0.2.0.
- * [compat:peer]
- */
+/** What a member has said about its cluster. Only the cluster ID is known of etcd. */
 export type Sighting = Pick<DescribeResponse, 'clusterId'> & Partial<DescribeResponse>;
 
 /** Sessions end first, so that the handlers which they stop do not also see their watches fail. */

@@ -179,7 +179,10 @@ export class ClusterChoice {
     return this.#seemsNewer(other, current);
   }
 
-  /** Promotions have no epoch before cluster version 9. [compat:peer] */
+  /**
+   * Infers the order if a cluster has no epoch. That is so until its first promotion, after it has been emptied, and for a
+   * stored promotion from before cluster version 9.
+   */
   #seemsNewer(other: DescribeResponse, current: DescribeResponse): boolean {
     if (this.#left !== undefined && isSameHistory(this.#left, other) && other.epoch <= this.#left.epoch) return false;
     if (this.#hasOtherFollowed || succeeds(other, current)) return true;

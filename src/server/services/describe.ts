@@ -33,7 +33,7 @@ function describeRole({ store }: GroupHandle): DescribeResponseInit {
   const pair = describePair(store);
   return {
     ...pair,
-    // Clients of 0.4.0 would take the epoch of a snapshot for a promotion. [compat:peer]
+    // A restored cluster has the epoch of its snapshot, which clients must not take for a promotion.
     promoted: wasPromoted && !isStandby && !isSwitchedOver(store) && pair.standing !== Standing.RESTORED,
     isStandby,
     epoch,

@@ -213,7 +213,9 @@ it('says that a cluster is a detached copy, and does not report a switchover to 
     expect((await statusOf(second)).warning).toContain('detached copy');
     for (const request of [{ switchover: true }, { fenceSource: true }, {}])
       await expect(promote(second, request)).rejects.toThrow('detached copy');
-    await expect(operatorOf(second).call(StandbyService.rejoin, {}, 'read')).rejects.toThrow('detached copy');
+    await expect(operatorOf(second).call(StandbyService.rejoin, { savesSnapshot: true }, 'read')).rejects.toThrow(
+      'detached copy',
+    );
     expect(await promote(second, { force: true, detach: true })).toMatchObject({ alreadyPromoted: true });
   }));
 

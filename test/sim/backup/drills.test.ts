@@ -35,7 +35,7 @@ const refusesReads = (cluster: SimCluster): Promise<boolean> =>
       (error: unknown) => errors.switchedOver.is(error) || Promise.reject(error),
     );
 
-/** Stores the state that release 0.5.0 has after a drill and its rejoin. */
+/** Stores the state that old data has after a drill and its rejoin. */
 async function storeOldState(scene: TwoSites, standby: SimCluster): Promise<void> {
   const { system, groups } = standby.node(standby.names[0] as string)?.services.router ?? expect.fail('no member');
   for (const group of new Set([...groups, system])) {
@@ -46,7 +46,7 @@ async function storeOldState(scene: TwoSites, standby: SimCluster): Promise<void
   await scene.until(() => system.store.standby.failover.hasServed);
 }
 
-it('a standby serves reads after a drill, also if release 0.5.0 ran an earlier one', () =>
+it('a standby serves reads after a drill, also if an earlier one was stored as service', () =>
   withStandby(async (scene, first, second) => {
     await drill(scene, second, first);
     expect(await refusesReads(second)).toBe(false);

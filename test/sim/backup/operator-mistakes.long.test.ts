@@ -224,14 +224,14 @@ it('lists the writes of a rolled-back source also if they have revisions that th
     expect(listed).toEqual(['eu/lost-1', 'eu/lost-2']);
   }));
 
-it('saves a standby of release 0.4.0 before the first step, which would begin its reload', () =>
+it('sends no step to a cluster that would reload before it is saved', () =>
   withStandby(async (_, __, second) => {
     const connection = second.connection('operator');
     const status = { ...StandbyStatus.empty(), state: 'following', problem: 'the source has compacted' };
     const unary = vi.spyOn(connection, 'unary').mockResolvedValue(status);
     const saveSnapshot = (): Promise<void> => Promise.reject(new Error('disk full'));
-    await expect(rejoin(connection, { saveSnapshot, source: ['http://n1:2379'] })).rejects.toThrow('0.5.0 or later');
-    await expect(rejoin(connection, { saveSnapshot })).rejects.toThrow('disk full');
+    await expect(rejoin(connection, { saveSnapshot, source: ['http://n1:2379'] })).rejects.toThrow('too old');
+    await expect(rejoin(connection, { saveSnapshot })).rejects.toThrow(/too old.*upgrade finish/);
     expect(unary.mock.calls.map(([method]) => method)).toEqual([StandbyService.status, StandbyService.status]);
     connection.close();
   }));
@@ -348,17 +348,14 @@ it('refuses the confirmation of a rejoin that arrives during a promotion', () =>
     expect(await keysOf(second)).toEqual(['eu/ride']);
   }));
 
-it('reloads a standby behind a compaction at the first request of kvctl 0.4.0, but no superseded cluster', () =>
+it('refuses a caller that would save no snapshot, before it stops a standby', () =>
   withStandby(async (scene, first, second) => {
-    const firstStep = (cluster: SimCluster) => operatorOf(cluster).call(StandbyService.rejoin, {}, 'read');
     const { kv } = operatorOf(first);
     scene.powerOff(second);
     await put(first, 'eu/ride');
     await kv.compact((await kv.put('eu/ride', '')).revision);
     await scene.powerOn(second);
-    expect(await firstStep(second)).toMatchObject({ lost: undefined, isLoading: true });
-    await scene.becomes(second, 'following');
-    expect(await keysOf(second)).toEqual(['eu/ride']);
-    await promote(second, FORCE);
-    expect(await firstStep(first)).toMatchObject({ lost: expect.anything(), isLoading: false });
+    const firstStep = operatorOf(second).call(StandbyService.rejoin, {}, 'read');
+    await expect(firstStep).rejects.toThrow(/would save no snapshot.*current kvctl/);
+    expect((await statusOf(second)).state).toBe('following');
   }));

@@ -147,7 +147,8 @@ it('discards nothing that the cluster has accepted after the snapshot', async ()
   await scene.promote({ force: true, bumpByClock: true });
   const { cluster, client } = scene.other;
   const connection = cluster.connection('operator');
-  const step = (request: RejoinRequestInit) => scene.wait(connection.unary(StandbyService.rejoin, request, 'read'));
+  const step = (request: RejoinRequestInit) =>
+    scene.wait(connection.unary(StandbyService.rejoin, { ...request, savesSnapshot: true }, 'read'));
   const { lost } = await step({});
   await scene.wait(client.call(StandbyService.promote, { force: true, detach: true }, 'read'));
   await scene.wait(client.roles.add('without a revision'));

@@ -50,8 +50,7 @@ it('says that a restored standby is one, until it is promoted', () =>
     expect(await health()).toBe(`RANGE ERROR:${message}`);
     expect(await health('SWITCHOVER')).toBeUndefined();
     expect((await read(true)).count).toBe(1);
-    // A RegionalClient of 0.5.0 recognises this error, and waits for the other cluster.
-    await expect(read(false, { [PAIR]: PAIR_EXISTS })).rejects.toSatisfy(errors.standbyReadOnly.is);
+    await expect(read(false, { [PAIR]: PAIR_EXISTS })).rejects.toSatisfy(errors.standbyRestored.is);
 
     await promote(second, FORCE);
     expect((await read(false)).count).toBe(1);

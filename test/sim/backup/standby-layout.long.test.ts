@@ -18,7 +18,7 @@ const usual = { ...limits };
 beforeEach(() => void Object.assign(limits, { partitionsGrownMax: 4 }));
 afterEach(() => void Object.assign(limits, usual));
 
-/** Like etcd and 0.3.0, the result names neither its slots nor its sizes. */
+/** Like etcd, the result names neither its slots nor its sizes. */
 function withoutLayout(source: ChangeSource): ChangeSource {
   return {
     follow: (...args) => source.follow(...args),

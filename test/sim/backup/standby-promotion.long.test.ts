@@ -125,7 +125,7 @@ it.each([
       }
     });
   });
-  // As with a source before 0.4.0, which is not superseded, only the fence stops the writes.
+  // As with a source without epochs, which is not superseded, only the fence stops the writes.
   scene.wrapControl = (control) => ({ ...control, exchange: async () => undefined });
   await source.world.advance(300);
   const startMs = source.world.nowMs;

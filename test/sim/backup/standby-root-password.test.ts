@@ -181,7 +181,11 @@ it('a cluster with a login rejoins a source without one only by force', () =>
     await users.grantRole('root', 'root');
     await users.enable();
     const rejoin = (force: boolean) =>
-      rootAt(other).call(StandbyService.rejoin, { sourceUrls: clientUrlsOf(source), force }, 'write');
+      rootAt(other).call(
+        StandbyService.rejoin,
+        { sourceUrls: clientUrlsOf(source), force, savesSnapshot: true },
+        'write',
+      );
     await expect(rejoin(false)).rejects.toThrow('the cluster at --source has no login');
     await rootAt(other).roles.add('unchanged');
     expect((await rejoin(true)).sourceUrls).toEqual(clientUrlsOf(source));

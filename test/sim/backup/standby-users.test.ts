@@ -7,7 +7,7 @@ import { textOf } from '../../../src/client/index.js';
 import { startNode } from '../../../src/node/node.js';
 import { RejoinScene } from './rejoin-scene.js';
 
-/** The stream of release 0.4.0, and in this respect that of etcd. */
+/** Like etcd's stream, the result has its users only once it has caught up. */
 const withoutUsersAhead = (source: ChangeSource): ChangeSource => ({
   base: (signal) => source.base(signal),
   status: (signal, skips) => source.status(signal, skips),
@@ -19,7 +19,7 @@ const withoutUsersAhead = (source: ChangeSource): ChangeSource => ({
 
 it.each([
   ['catches up', false],
-  ['catches up with a source of release 0.4.0', true],
+  ['catches up with a source that sends its users last', true],
 ])('gives a deleted user no later value while it %s', async (_, isOld) => {
   const scene = new RejoinScene(1, 1, { partitions: 1 });
   const { serving, other, world } = scene;

@@ -122,7 +122,8 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
     else writeLine(`Following the source from revision ${revision}`);
   } catch (error) {
     if (signal.aborted) throw new ExitError(Exit.interrupted, 'interrupted: run the command again to continue');
-    if (isUnimplemented(error)) throw new ExitError(Exit.error, 'standby rejoin needs Hexkeep 0.4.0 or later');
+    if (isUnimplemented(error))
+      throw new ExitError(Exit.error, 'standby rejoin needs Hexkeep, and the server is etcd or an older release');
     if (error instanceof RpcError) throw await context.failure(error, { text: withFlagNames });
     const { syscall, message } = error as NodeJS.ErrnoException;
     if (syscall === undefined) throw error;

@@ -104,6 +104,7 @@ export const promote: Run = async (context) => {
     timeoutMs: Math.ceil(timeout + (force ? 0 : quietPeriod)),
   };
   if (fenceSource) {
+    // A cluster that does not know an option would ignore it, and promote without a fence.
     const { state, canFenceSource } = await context.ask(StandbyService.status, {}, 'read');
     if (state !== 'none' && !canFenceSource)
       throw new ExitError(
