@@ -58,14 +58,14 @@ async function measureOneMember(): Promise<void> {
   await using cluster = await Cluster.start({ ...clusterOptions(COMPACTING), size: 1 });
   const { endpoints } = cluster;
   await using peer = bullmq === undefined ? undefined : await startBullMq(bullmq);
-  await using other = OtherClient && (await subjectOf(new OtherClient({ endpoints })));
-  await using own = await subjectOf(new Client({ endpoints }));
+  await using other = OtherClient && subjectOf(new OtherClient({ endpoints }));
+  await using own = subjectOf(new Client({ endpoints }));
   await measure({ BullMQ: peer, [`the client of ${against}, one member`]: other, 'one member': own });
 }
 
 async function measureThreeMembers(): Promise<void> {
   await using cluster = await Cluster.start(clusterOptions(COMPACTING));
-  await using own = await subjectOf(new Client({ endpoints: cluster.endpoints }));
+  await using own = subjectOf(new Client({ endpoints: cluster.endpoints }));
   await measure({ 'three members': own });
 }
 
