@@ -17,6 +17,7 @@ const PAIRS = {
   p384: generateKeyPairSync('ec', { namedCurve: 'P-384' }),
   p521: generateKeyPairSync('ec', { namedCurve: 'P-521' }),
   other: generateKeyPairSync('ec', { namedCurve: 'P-256' }),
+  tiny: generateKeyPairSync('ec', { namedCurve: 'secp112r1' }),
   small: generateKeyPairSync('rsa', { modulusLength: 1024 }),
   ed: generateKeyPairSync('ed25519'),
 };
@@ -28,6 +29,7 @@ writeFileSync(join(folder, 'secret'), 'quiet');
 const SECRET = randomBytes(64);
 writeFileSync(join(folder, 'long.key'), SECRET);
 writeFileSync(join(folder, 'medium.key'), SECRET.subarray(0, 32));
+writeFileSync(join(folder, 'short.key'), SECRET.subarray(0, 31));
 const at = (text: string): string => text.replaceAll('@', `${folder}/`);
 
 function authTokenWarnings(text: string): string[] {
@@ -90,10 +92,7 @@ describe('--auth-token', () => {
   });
 
   it.each([
-    ['HS256,priv-key=@secret', 'HS256 needs at least 32 bytes, but priv-key has 5'],
-    ['HS512,priv-key=@medium.key', 'HS512 needs at least 64 bytes, but priv-key has 32'],
-    ['RS256,priv-key=@small.key', 'RS256 needs at least 2048 bits, but the key has 1024'],
-    ['PS256,pub-key=@small.pub', 'PS256 needs at least 2048 bits'],
+    ['HS512,priv-key=@medium.key', 'HS512 needs 64 bytes, but priv-key has 32'],
     ['ES256,priv-key=@p384.key', 'ES256 needs P-256, but the key uses secp384r1'],
     ['ES256,priv-key=@ec.key,pub-key=@other.pub', 'pub-key does not belong to priv-key'],
     ['HS256,priv-key=@medium.key,bits=3', 'the unknown option "bits" is ignored'],
@@ -110,7 +109,7 @@ describe('--auth-token', () => {
   });
 
   it('refuses a PSS signature without its leading zero byte', () => {
-    const { sign, verify } = authToken(at('jwt,sign-method=PS256,priv-key=@small.key'), 300).jwt as JwtSigner;
+    const { sign, verify } = authToken(at('jwt,sign-method=PS256,priv-key=@rsa.key'), 300).jwt as JwtSigner;
     let signature: Buffer = Buffer.of(1);
     // The salt is random, so about one signature in 256 begins with a zero.
     while (signature[0] !== 0) signature = sign?.('a.b') as Buffer;
@@ -130,6 +129,11 @@ describe('--auth-token', () => {
     ['jwt,sign-method=RS256,priv-key=@secret', 'not a key in PEM'],
     ['jwt,sign-method=RS256,priv-key=@ec.key', 'needs a key of type rsa'],
     ['jwt,sign-method=RS256,priv-key=@rsa.key,ttl=0', 'ttl must be positive'],
+    ['jwt,sign-method=HS256,priv-key=@secret', 'priv-key has 5 bytes, but needs at least 32, so tokens can be forged'],
+    ['jwt,sign-method=HS512,priv-key=@short.key', 'create a key with "openssl rand 64", and give it to all members'],
+    ['jwt,sign-method=RS256,priv-key=@small.key', 'the key has 1024 bits, but RS256 needs at least 2048'],
+    ['jwt,sign-method=PS256,pub-key=@small.pub', 'create a key with "openssl genrsa 2048"'],
+    ['jwt,sign-method=ES256,priv-key=@tiny.key', 'the key uses secp112r1: create a key'],
     ['jwt,bits', '"bits" is not of the form name=value'],
     ['jwt,sign-method=HS256,priv-key=@long.key,aud=', 'aud is empty'],
   ])('%s is refused', (text, reason) => {

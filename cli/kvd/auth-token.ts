@@ -34,6 +34,8 @@ const ALGORITHMS: ReadonlyMap<string, Algorithm> = new Map([
   ]),
   ['EdDSA', { key: 'ed25519', hash: null }],
 ]);
+/** The shortest secret that any HMAC algorithm allows (RFC 7518, 3.2). One token lets its holder try secrets offline. */
+const SECRET_BYTES_MIN = 32;
 /** Minimum RSA key size (RFC 7518, 3.3 and 3.5). */
 const RSA_BITS_MIN = 2_048;
 /** The curve of each ECDSA algorithm, under its RFC name and its OpenSSL name (RFC 7518, 3.4). */
@@ -50,13 +52,19 @@ const fail = (what: string): never => {
   throw new ConfigError(`--auth-token: ${what}`);
 };
 
+/** Members with different keys refuse each other's tokens, so the remedy concerns all of them. */
+const failWeak = (fault: string, command: string): never =>
+  fail(
+    `${fault}, so tokens can be forged: create a key with "${command}", and give it to all members and token issuers`,
+  );
+
 /** Whether an option is a misspelled or longer form of a known one, such as `audience`. */
 const resembles = (name: string, known: string): boolean =>
   name.trim().toLowerCase().startsWith(known) || editDistance(name, known) <= 1;
 
 /**
- * Parses `simple`, or `jwt` with its options. Throws ConfigError, also for a key of the wrong type. Weak keys and
- * unrelated options only cause a warning, because etcd or a release before 0.1.0 starts with them. [compat:program]
+ * Parses `simple`, or `jwt` with its options. Throws ConfigError, also for a key of the wrong type, and for one that can be
+ * guessed, although etcd accepts that. Faults that let nobody forge a token only cause a warning, because etcd starts with them.
  */
 export function authToken(
   text: string,
@@ -116,11 +124,13 @@ function hmacSigner(algorithm: string, { hash }: Algorithm, secret: Buffer, warn
     createHmac(hash as string, secret)
       .update(text)
       .digest();
-  // The secret must be at least as long as the hash (RFC 7518, 3.2).
-  const bytesMin = mac('').length;
-  if (secret.length < bytesMin) {
+  const hashBytes = mac('').length;
+  const command = `openssl rand ${hashBytes}`;
+  if (secret.length < SECRET_BYTES_MIN)
+    failWeak(`priv-key has ${secret.length} bytes, but needs at least ${SECRET_BYTES_MIN}`, command);
+  if (secret.length < hashBytes) {
     warn(
-      `weak key: ${algorithm} needs at least ${bytesMin} bytes, but priv-key has ${secret.length}, so tokens may be forged; create one with "openssl rand ${bytesMin}"`,
+      `short key: ${algorithm} needs ${hashBytes} bytes, but priv-key has ${secret.length}, so other programs may refuse it; create one with "${command}"`,
     );
   }
   return {
@@ -136,12 +146,17 @@ function hmacSigner(algorithm: string, { hash }: Algorithm, secret: Buffer, warn
 function checkStrength(name: string, key: KeyObject, warn: Warn): void {
   const { modulusLength = RSA_BITS_MIN, namedCurve } = key.asymmetricKeyDetails ?? {};
   if (modulusLength < RSA_BITS_MIN)
-    warn(
-      `weak key: ${name} needs at least ${RSA_BITS_MIN} bits, but the key has ${modulusLength}, so tokens may be forged`,
+    failWeak(
+      `the key has ${modulusLength} bits, but ${name} needs at least ${RSA_BITS_MIN}`,
+      `openssl genrsa ${RSA_BITS_MIN}`,
     );
   const [curve, openssl] = CURVES.get(name) ?? [];
-  if (curve !== undefined && namedCurve !== openssl)
-    warn(`wrong curve: ${name} needs ${curve}, but the key uses ${namedCurve}, so other programs refuse its tokens`);
+  if (curve === undefined || namedCurve === openssl) return;
+  const fault = `wrong curve: ${name} needs ${curve}, but the key uses ${namedCurve}`;
+  // OpenSSL also knows curves that are small enough to break.
+  if (!CURVES.values().some(([, known]) => known === namedCurve))
+    fail(`${fault}: create a key with "openssl ecparam -genkey -noout -name ${openssl}"`);
+  warn(`${fault}, so other programs refuse its tokens`);
 }
 
 function keySigner(name: string, { key, hash }: Algorithm, warn: Warn, secret?: Buffer, publicPem?: Buffer): JwtSigner {

@@ -118,8 +118,7 @@ class FileReader {
         this.#warn(`${where}: ${text} is read as nanoseconds: add a unit, as in ${text}s`);
     } else if (flag.name === 'zone' || flag.name === 'region') given = text;
     else if (flag.kind === 'string' && given !== text) {
-      // Names, tokens and paths identify existing data, so they keep the value that etcd and releases before 0.1.0
-      // read; only a warning is given. [compat:data]
+      // Names, tokens and paths identify existing data, so they keep the value that etcd reads from the same file.
       this.#warn(`${where}: ${text} is read as "${given}": put the value that you mean in quotes`);
     }
     if (given !== '') put(this.settings, flag, given, where, this.#warn, text);

@@ -93,13 +93,6 @@ class Reader {
  */
 const RESERVED = /^(?:member[/\\](?:state|lock|log\.encrypted)|spool)(?:\.encrypted)?(?:[/\\]|$)/;
 
-/**
- * An empty --data-dir selects the default, as in etcd, unless a release before 0.1.0 has already stored data in the
- * working directory. [compat:data]
- */
-const dataDirOf = (given: string | undefined, name: string, hasData: (dataDir: string) => boolean): string =>
-  given === undefined || (given === '' && !hasData('')) ? `${name}.etcd` : given;
-
 function walDirOf(read: Reader, dataDir: string): string | undefined {
   const walDir = read.text('wal-dir');
   if (walDir === '') return undefined;
@@ -127,7 +120,7 @@ export function toNodeConfig(
     throw new ConfigError('--advertise-client-urls is required when --listen-client-urls is set explicitly');
   }
   const advertisePeerUrls = advertisedPeerUrls(read, name, listenPeerUrls);
-  const dataDir = dataDirOf(settings.get('data-dir'), name, hasData);
+  const dataDir = settings.get('data-dir') || `${name}.etcd`;
   const initialCluster = hasData(dataDir)
     ? membersOnRestart(read, name, advertisePeerUrls)
     : members(read, name, advertisePeerUrls);

@@ -123,7 +123,7 @@ describe('a configuration file', () => {
     ['zone: 1.10', { zone: '1.10' }],
     ['zone: 007', { zone: '007' }],
     ['zone: ~', { zone: '' }],
-    // The data directory that earlier releases created for this name.
+    // The data directory that etcd creates for this name.
     ['name: 1.10', { dataDir: '1.1.etcd' }, '1.10 is read as "1.1"'],
     ['name: "1.10"', { name: '1.10' }],
     ['replace-after: 300', {}, '300 is read as nanoseconds'],

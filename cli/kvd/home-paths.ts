@@ -7,8 +7,8 @@ import type { Settings, Warn } from './settings.js';
 export const isPathFlag = (name: string): boolean => /-(?:dir|file)$|^audit-log$/.test(name);
 
 /**
- * Replaces a leading `~` with `home`. etcd and releases before 0.1.0 take it literally and create a directory named
- * `~`. If that literal path exists, it is still used, so that the member finds its data. [compat:data]
+ * Replaces a leading `~` with `home`. etcd takes it literally and creates a directory named `~`. If that literal
+ * path exists, it is still used, so that a member with etcd's settings finds its files.
  */
 export function expandPath(
   flag: string,

@@ -26,7 +26,7 @@ export function withImageDefaults(given: Settings, { volume, isConfigured, hasDa
   if (!hasData(`${given.get('name') ?? 'default'}.etcd`)) defaults.set('data-dir', volume);
   if (isConfigured) return new Map([...defaults, ...given]);
   const dataDir = given.get('data-dir');
-  // The image of release 0.2.0 ignored ETCD_DATA_DIR.
+  // A member whose variable was added later would start empty beside its data.
   if (dataDir !== undefined && !hasData(dataDir) && hasData(volume)) {
     throw new ConfigError(
       `ETCD_DATA_DIR is ${dataDir}, but the member's data is in ${volume}: remove the variable, or move the data`,

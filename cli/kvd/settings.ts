@@ -102,8 +102,7 @@ export function put(
   written = value,
 ): void {
   const clean = checked(flag, value, where);
-  // A number with a leading zero stays decimal, because releases before 0.1.0 read it so and existing settings must
-  // keep their meaning. [compat:program]
+  // A number with a leading zero is decimal, as users mean it and as docs/reference/etcd.md promises.
   if (flag.kind === 'int' && /^0+[1-7][0-7]+$/.test(written)) {
     warn(`${where}: ${written} is read as ${clean}, while etcd reads it as octal: remove the leading zero`);
   }

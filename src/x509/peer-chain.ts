@@ -26,8 +26,8 @@ export interface Peer {
   /** Undefined if the chain is valid by Go's rules. */
   readonly rejection: Rejection | undefined;
   /**
-   * Whether OpenSSL accepted the chain. That alone is sufficient, because releases before 0.1.0 relied only on OpenSSL.
-   * [compat:program]
+   * Whether OpenSSL accepted the chain. That alone is sufficient, so that a certificate which works in other Node.js
+   * programs also works here, even if Go refuses its key type.
    */
   readonly isValidInOpenSsl: boolean;
 }

@@ -172,7 +172,7 @@ describe.each(SERVERS)('users of %s', (_name, kind, flags) => {
   beforeAll(async () => {
     requireProgram('etcdctl');
     folder = temporaryFolder('users');
-    writeFileSync(join(folder, 'secret'), 'quiet');
+    writeFileSync(join(folder, 'secret'), 'a secret that is too long to be guessed');
     cluster = await Cluster.start({ kind, size: 1, flags: flags(folder) });
     const env = { ...cleanEnvironment(), ETCDCTL_ENDPOINTS: cluster.endpoints.join(',') };
     for (const command of [

@@ -178,6 +178,9 @@ it('says where the data is, so that a corrected directory does not start empty',
   await expect(loadWritten({ file: 'name: a\ndata_dir: d' }, (dataDir) => dataDir === 'a.etcd')).rejects.toThrow(
     `The member's data is in ${resolve('a.etcd')}`,
   );
+  await expect(loadWritten(line('--data-dir='), (dataDir) => dataDir === '')).rejects.toThrow(
+    `The member's data is in ${resolve('.')}:`,
+  );
 });
 
 it("lets a file replace a package's directory, unless only that directory has the data", async () => {

@@ -83,7 +83,9 @@ function problemOfSecondFile({ source, where, value }: Mention, file: string, { 
 /** An operator who corrects the setting must not restart the member in an empty directory. */
 function withAdvice(problem: string | undefined, { name }: Flag, { settings, hasData }: Start): string | undefined {
   if (problem === undefined || name !== 'data-dir') return problem;
-  const used = settings.get('data-dir') || `${settings.get('name') ?? 'default'}.etcd`;
+  // With an empty flag, releases before 0.1.0 have stored the data in the working directory. [compat:data]
+  const given = settings.get('data-dir');
+  const used = given === '' && hasData('') ? '' : given || `${settings.get('name') ?? 'default'}.etcd`;
   if (!hasData(used)) return problem;
   return `${problem}. The member's data is in ${resolve(used)}: use that path, or move the data first`;
 }

@@ -242,7 +242,7 @@ export class LocalCluster {
       kvdPath(),
       ...memberFlags({ ...member, initialCluster, token, clusterState }),
       ...member.pageFlags,
-      // This flag is not recorded, because release 0.5.0 would not start the cluster with it. [compat:program]
+      // Only a cluster that was asked to keep all history may fill its quota with it.
       ...(flags.includes(retentionFlag(0)) ? [] : ['--compact-before-quota']),
       ...flags,
     ];
