@@ -42,7 +42,7 @@ export class Keys {
   #parent: Keys | undefined;
   #isClosed = false;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
     this.kv = new Kv(connection);

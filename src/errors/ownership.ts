@@ -33,6 +33,11 @@ export const ownershipErrors = {
     ),
   prepareTimedOut: (resource: string, timeoutMs: number): RpcError =>
     new RpcError(Code.deadlineExceeded, `preparing for ${JSON.stringify(resource)} took longer than ${timeoutMs} ms`),
+  outdatedWorker: (worker: string): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `the worker ${JSON.stringify(worker)} has a library that is too old to share its group: upgrade it to 0.6.0 first, or stop it`,
+    ),
   notAcquired: (): RpcError => new RpcError(Code.aborted, 'the resource could not be acquired'),
   workerKeyDeleted: (): RpcError => new RpcError(Code.aborted, 'the key of the worker was deleted'),
   handoverTimedOut: (resource: string, timeoutMs: number): RpcError =>

@@ -8,7 +8,6 @@ import { importsOf } from './scan.js';
 /** The only files outside a compat/ folder that may import from one. */
 const IMPORTERS = [
   'cli/kvctl/commands/upgrade/downgrade-data.ts',
-  'src/client/recipes/ownership/directory.ts',
   'src/errors.ts',
   'src/mvcc/state-machine.ts',
   'src/mvcc/state-transfer.ts',

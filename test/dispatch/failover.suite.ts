@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { expect, it, onTestFailed } from 'vitest';
 import { outputOf } from '../kvctl/run.js';
 import type { Member } from '../support/harness/member.js';
-import { cachedBuild, hasRelease, RELEASE_0_3 } from '../support/harness/release.js';
 import { LONG_WAIT, until } from '../support/harness/wait.js';
 import { Region, startAll } from './operations/region.js';
 import { Rides, ridesIn } from './operations/rides.js';
@@ -103,22 +102,4 @@ it('accounts for every ride after ten switchovers, and a forced promotion and a 
   const keys = await allKeys();
   await region.switchOver();
   expect(await allKeys()).toEqual(keys);
-});
-
-it.skipIf(!hasRelease(RELEASE_0_3))('is followed by clients of 0.3.0, also in the failback of its guide', async () => {
-  const release = await cachedBuild(RELEASE_0_3);
-  await using region = await Region.create();
-  onTestFailed(() => void process.stderr.write(region.logs()));
-  await region.found();
-  const rides = await Rides.start(region, release);
-
-  for (const n of [1, 2, 3]) await rides.keepingTokens(`swap ${n}`, () => region.switchOver());
-  for (const what of ['a failback to an emptied cluster', 'a switchover to an emptied cluster'])
-    await rides.keepingTokens(what, async () => {
-      await region.rebuildStandby();
-      await region.switchOver();
-    });
-
-  await rides.stop();
-  expect(await rides.stored()).toEqual([...rides.sink.answered].sort());
 });

@@ -1,9 +1,8 @@
 // The work queue, the outbox and sagas against real servers.
 
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, Code, type Job, textOf } from '../../src/client/index.js';
 import { Cluster } from '../support/harness/cluster.js';
-import { clientOf, hasRelease, RELEASE_0_4 } from '../support/harness/release.js';
 import { LONG_WAIT } from '../support/harness/wait.js';
 
 describe.each(['etcd', 'hexkeep'] as const)('%s', (kind) => {
@@ -50,26 +49,6 @@ describe.each(['etcd', 'hexkeep'] as const)('%s', (kind) => {
     await using _ = queue.worker(({ id }) => handled.push(id), { concurrency: 200 });
     await expect.poll(() => queue.counts(), LONG_WAIT).toMatchObject({ ready: 0, active: 0 });
     expect([ids.size, handled.sort()]).toEqual([200, [...ids].sort()]);
-  });
-
-  it.runIf(hasRelease(RELEASE_0_4))('shares a queue with the producers and workers of 0.4.0', async () => {
-    const old = new (await clientOf(RELEASE_0_4))({ endpoints: cluster.endpoints });
-    onTestFinished(() => old.close());
-    const [ours, theirs] = [client.queue.open<number>('mixed'), old.queue.open<number>('mixed')];
-    const [byUs, byThem, stop] = [[] as number[], [] as number[], new AbortController()];
-    const into = (done: number[]) => (job: Job<number>) =>
-      job.value % 7 === 0 && job.attempt === 1 ? job.fail('first attempt', { delayMs: 20 }) : done.push(job.value);
-    const oldSession = await old.lease.session(60);
-    const loops = Array.from({ length: 8 }, () => theirs.work(oldSession, into(byThem), { signal: stop.signal }));
-    await using _ = ours.worker(into(byUs), { concurrency: 8 });
-    await expect.poll(() => theirs.status(), LONG_WAIT).toMatchObject({ idleWorkers: 16 });
-    const values = Array.from({ length: 200 }, (_, i) => i);
-    await Promise.all(values.map((i) => (i % 2 === 0 ? ours.enqueue(i, { id: `ride ${i}` }) : theirs.enqueue(i))));
-    await expect.poll(() => theirs.counts(), LONG_WAIT).toEqual({ ready: 0, delayed: 0, active: 0, dead: 0 });
-    stop.abort();
-    await Promise.all(loops);
-    expect([...byUs, ...byThem].sort((a, b) => a - b)).toEqual(values);
-    expect(Math.min(byUs.length, byThem.length)).toBeGreaterThan(0);
   });
 
   it('keeps an ID while its job exists, and frees it as its producer has chosen', async () => {
@@ -142,26 +121,6 @@ describe.each(['etcd', 'hexkeep'] as const)('%s', (kind) => {
     );
     await expect.poll(() => outbox.count(), LONG_WAIT).toBe(0);
     expect([errors, batches.flat(), Math.max(...batches.map(({ length }) => length))]).toEqual([[], numbers, 64]);
-  });
-
-  it.runIf(hasRelease(RELEASE_0_4))('shares an outbox with a consumer of 0.4.0', async () => {
-    const old = new (await clientOf(RELEASE_0_4))({ endpoints: cluster.endpoints });
-    onTestFinished(() => old.close());
-    const [ours, theirs] = [client.outbox.open<number>('turns'), old.outbox.open<number>('turns')];
-    const values = Array.from({ length: 60 }, (_, i) => i);
-    for (const i of values) await (i % 2 === 0 ? ours : theirs).add(i);
-    const [seen, stop] = [[] as number[], new AbortController()];
-    // The worker fails in the middle of a batch, until the old consumer has delivered ten messages.
-    await using _ = ours.worker(
-      ({ value }) => (value === 20 ? Promise.reject(new Error('refused')) : seen.push(value)),
-      { retryDelayMs: 10, onError: () => {} },
-    );
-    await expect.poll(() => seen.length, LONG_WAIT).toBe(20);
-    await theirs.consume(await old.lease.session(60), ({ value }) => seen.push(value) === 30 && stop.abort(), {
-      signal: stop.signal,
-    });
-    await expect.poll(() => ours.count(), LONG_WAIT).toBe(0);
-    expect(seen).toEqual(values);
   });
 
   it('resumes a saga after a lost session, and compensates it', async () => {

@@ -16,8 +16,13 @@ export function dispatchOf(keys: Keys) {
       addDriver: ({ free }, id: string) => free.put(id, { id }),
       drivers: ({ free }) => [...free.values()].map(({ id }) => id),
       async requestRide(cell, { id, from }: { id: string; from?: string }) {
-        const { free } = from === undefined ? cell : await cell.neighbour(from);
-        const [driver] = free.values();
+        const { free } = cell.inCell(from ?? cell.cell);
+        const seen = from === undefined ? cell : await cell.peek(from);
+        let driver: { id: string } | undefined;
+        for (const candidate of seen.free.values()) {
+          driver = await free.get(candidate.id);
+          if (driver !== undefined) break;
+        }
         if (driver === undefined) throw Object.assign(new RangeError('no driver'), { code: 'NO_DRIVER' });
         free.delete(driver.id);
         cell.rides.put(id, driver.id);

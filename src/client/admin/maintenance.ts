@@ -17,7 +17,7 @@ import { responsesOf } from '../connection/responses.js';
 export class Maintenance {
   readonly #connection: Connection;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
   }

@@ -64,7 +64,7 @@ export const isRemoved = (rules: readonly PlacementRule[], prefix: Uint8Array): 
 export class Placements {
   readonly #connection: Connection;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
   }

@@ -8,7 +8,7 @@ import { type CallOptions, callOptions } from '../connection/options.js';
 export class Times {
   readonly #connection: Connection;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
   }

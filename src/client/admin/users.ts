@@ -29,11 +29,12 @@ function rangeOf(keys: KeysOfPermission): { key: Uint8Array; rangeEnd?: Uint8Arr
 class Administration {
   readonly #connection: Connection;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
   }
 
+  /** @internal */
   protected async change<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     request: ReqInit,
@@ -43,6 +44,7 @@ class Administration {
     await this.#connection.unary(method, request, 'write', options);
   }
 
+  /** @internal */
   protected read<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     request: ReqInit,

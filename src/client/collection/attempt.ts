@@ -23,7 +23,7 @@ export class AttemptCollection<T, Input = T> {
   readonly #own: Uint8Array;
   readonly #outer: Uint8Array;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(attempt: StmAttempt, connection: Connection, codec: Codec<T>) {
     checkAttempt(attempt, connection);
     this.#attempt = attempt;

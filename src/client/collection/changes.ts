@@ -40,7 +40,7 @@ export class CollectionWatcher<T> {
   readonly ready: Promise<void>;
   readonly sync: Sync;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(watcher: Watcher, codec: Codec<T>) {
     this.#watcher = watcher;
     this.#codec = codec;

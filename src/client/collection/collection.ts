@@ -53,7 +53,7 @@ export class Collection<T, Input = T> {
   readonly #access: CollectionAccess;
   readonly #codec: Codec<T>;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(access: CollectionAccess, codec: Codec<T>, depth: Depth = 'undeclared') {
     this.#access = access;
     this.#codec = codec.with(depth);

@@ -8,7 +8,7 @@ export class InvalidValueError extends TypeError {
   /** Its ID in the collection, for a `put` or `delete`. */
   readonly id: string;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(key: string, reason: string, cause: unknown, id = key) {
     super(`the value of ${JSON.stringify(key)} is invalid: ${reason}`, { cause });
     this.key = key;

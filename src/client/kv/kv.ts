@@ -98,7 +98,7 @@ function decoded<T>(kv: KeyValue | undefined, decode: (value: Uint8Array) => T):
 export class Kv {
   readonly #connection: Connection;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
   }

@@ -234,7 +234,7 @@ export class Txn {
   #failure: RequestOpInit[] = [];
   #reserve: SpaceReserve = SpaceReserve.NO_RESERVE;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
   }

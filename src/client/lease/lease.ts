@@ -101,7 +101,7 @@ export class Leases {
   /** Counts the calls of `close`, which also apply to the sessions that are being opened. */
   #closings = 0;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
   }

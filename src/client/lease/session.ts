@@ -80,7 +80,7 @@ export class Session {
   /**
    * `sentAtMs` is when the grant request was sent. The lease cannot have started earlier.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   constructor(
     connection: Connection,
@@ -141,7 +141,7 @@ export class Session {
   /**
    * Called by the keep-alive loop: the lease now lasts for its TTL from `sentAtMs`.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   renewed(sentAtMs: number, ttlSeconds: number): void {
     // Ignores the response if a newer renewal has already succeeded.
@@ -176,7 +176,7 @@ export class Session {
   /**
    * Called by the keep-alive loop: the server's grace period may be running until another stream renews the lease.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   disconnected(): void {
     if (this.#isGuarded || this.#abort.signal.aborted) return;
@@ -190,7 +190,7 @@ export class Session {
   /**
    * Called by the keep-alive loop when the server reports that the lease does not exist.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   gone(): void {
     this.#end(errors.leaseNotFound());

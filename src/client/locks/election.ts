@@ -33,7 +33,7 @@ export class Elections {
   readonly #candidates: Candidates;
   readonly #watches: Watches;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection, candidates: Candidates, watches: Watches) {
     this.#connection = connection;
     this.#candidates = candidates;
@@ -162,7 +162,7 @@ export class Leadership extends Held {
   /** The key's mod revision as of the last response. */
   #modRevision = this.token;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection, candidates: Candidates, entry: AcquiredCandidate, session: Session) {
     super(candidates, entry, session);
     this.#proclamations = new Serial(connection.environment);

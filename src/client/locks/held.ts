@@ -36,7 +36,7 @@ export abstract class Held {
   readonly #abort = new AbortController();
   readonly #onSessionEnd = AsyncResource.bind(() => this.#end(this.#session.signal.reason));
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(candidates: Candidates, entry: AcquiredCandidate, session: Session) {
     this.key = bindKey(entry.key, session);
     this.token = entry.token;
@@ -70,6 +70,7 @@ export abstract class Held {
     return when.held(this);
   }
 
+  /** @internal */
   protected get lease(): bigint {
     return this.#session.lease;
   }
@@ -80,7 +81,7 @@ export abstract class Held {
     this.#abort.abort(reason);
   }
 
-  /** Deletes the key, which admits the next candidate. */
+  /** Deletes the key, which admits the next candidate. @internal */
   protected async giveUp(options?: CallOptions): Promise<void> {
     const wasLost = this.#session.signal.aborted;
     // The signal aborts first, so that its listeners stop before the next holder starts.

@@ -24,7 +24,7 @@ const permitsKind: Kind = {
 export class Locks {
   readonly #candidates: Candidates;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(candidates: Candidates) {
     this.#candidates = candidates;
   }
@@ -72,7 +72,7 @@ export class Locks {
 export class Semaphores {
   readonly #candidates: Candidates;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(candidates: Candidates) {
     this.#candidates = candidates;
   }

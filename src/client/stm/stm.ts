@@ -64,7 +64,7 @@ export class StmAttempt {
     });
   }
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(kv: Kv, options: CallOptions, guards: readonly CompareInit[] = [], outer?: StmAttempt) {
     this.#internals = new AttemptInternals(kv, options, guards, outer && internalsOf(outer));
   }

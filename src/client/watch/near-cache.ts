@@ -150,7 +150,7 @@ export class NearCache implements Disposable {
   /**
    * Resolves once all keys are loaded. Rejects with RpcError if they cannot be read.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   static async open(
     connection: Connection,

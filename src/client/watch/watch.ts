@@ -72,7 +72,7 @@ export class Watches {
   #progressRequests = 0;
   #closed = false;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
     this.#owner = {

@@ -77,7 +77,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   /**
    * The original create request. A resumed watch uses `nextRevision` instead of its `startRevision`.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   readonly request: WatchCreateRequestInit;
   /** The revision after the last one that was delivered. */
@@ -100,7 +100,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   /** Whether it gets the responses to the stream's progress requests. A process with thousands of watches cannot wake them all. @internal */
   wantsProgress = (): boolean => true;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(owner: WatchOwner, request: WatchCreateRequestInit) {
     this.#owner = owner;
     this.request = request;
@@ -127,7 +127,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     this.#sync.set(reason === undefined ? 'current' : 'stale', reason);
   }
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   get isSuspended(): boolean {
     return this.#suspended;
   }
@@ -135,7 +135,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   /**
    * Called by Watches with a response for this watch. Returns true if the watch has ended.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   receive(response: WatchResponse): boolean {
     const revision = response.header?.revision ?? 0;
@@ -181,7 +181,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
    * Delivers a progress notification. Its revision never goes backwards, even if this member lags behind the previous
    * one. Watches also calls this for notifications that apply to the whole stream.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   progressed(header: ResponseHeader | undefined): void {
     // The watch does not resume from this revision yet: see progress.ts.
@@ -221,7 +221,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   /**
    * Called by Watches when the stream is lost. It discards a partial response, which the server will send again.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   interrupted(): void {
     this.#pieces = [];
@@ -230,7 +230,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   /**
    * Lets Watches register a callback that runs when the watch ends.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   onFinish(fn: () => void): void {
     this.#finished = fn;
@@ -239,7 +239,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   /**
    * Called by Watches when no more responses will arrive. Buffered events are still delivered unless it was closed or they were undone.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   finish(reason: RpcError | 'closed'): void {
     this.#end ??= reason;

@@ -33,11 +33,11 @@ export class Rides {
     onTestFinished(() => this.sink[Symbol.dispose]());
   }
 
-  /** `release` is the built checkout whose client library the processes use. They end with the test. */
-  static async start(region: Region, release = ROOT): Promise<Rides> {
+  /** The processes end with the test. */
+  static async start(region: Region): Promise<Rides> {
     const rides = new Rides(region);
     rides.#settings = {
-      library: pathToFileURL(join(release, 'dist', 'src', 'client', 'index.js')),
+      library: pathToFileURL(join(ROOT, 'dist', 'src', 'client', 'index.js')),
       folder: region.folder,
       endpoints: endpointsOf(region.serving),
       standby: endpointsOf(region.other),

@@ -144,7 +144,6 @@ it.each([
           own: async ({ seats }) => await seats.get('A1'),
           read: ({ inCell }) => inCell('main').seats.get('A1'),
           remove: ({ inCell }) => inCell('main').seats.delete('A1'),
-          visit: async ({ neighbour }) => await (await neighbour('main')).seats.get('A1'),
           ping: () => 'pong',
         },
         queries: { buyer: async ({ seats }) => await seats.get('A1') },
@@ -157,7 +156,7 @@ it.each([
     await old.close();
 
     const [main, side] = [later.at('main'), later.at('side')];
-    const reads = [() => main.own(), () => main.read(), () => main.buyer(), () => side.read(), () => side.visit()];
+    const reads = [() => main.own(), () => main.read(), () => main.buyer(), () => side.read()];
     const refusal = {
       code: Code.failedPrecondition,
       message: expect.stringContaining(`has values of it in "${from}"`),

@@ -13,8 +13,8 @@ it('a call replaces hundreds of values of a neighbour', () =>
     const service = client.ownership.group('cells').service({
       state: { riders: typed<number>() },
       methods: {
-        async fill({ neighbour }, value: number) {
-          const { riders } = await neighbour('b');
+        fill({ inCell }, value: number) {
+          const { riders } = inCell('b');
           for (const id of idsUpTo(200)) riders.put(id, value);
         },
       },

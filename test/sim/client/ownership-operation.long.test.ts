@@ -1,7 +1,7 @@
 // An ownership group in operation: failing handlers, loads, caps, draining, deploys, the directory and the status.
 
 import { afterEach, describe, expect, it } from 'vitest';
-import { Code, type OwnedResource, op, textOf } from '../../../src/client/index.js';
+import { Code, type OwnedResource, textOf } from '../../../src/client/index.js';
 import { sleep } from '../../../src/runtime/sleep.js';
 import { ids, start, stop, WAIT_MS } from './ownership-scene.js';
 
@@ -353,30 +353,21 @@ describe('a directory', () => {
     await expect(waiting).rejects.toMatchObject({ code: Code.canceled });
   });
 
-  it('and the status include a worker that publishes no tokens', async () => {
-    const { world, admin, keys, group, wait } = await start(1);
-    const { lease } = await wait(admin.lease.session(5));
-    const id = BigInt.asUintN(64, lease).toString(16);
-    const worker = op.put(`cells/.group/workers/${id}`, '{"name":"old","weight":1,"zone":""}', { lease });
-    await wait(
-      keys.kv
-        .txn()
-        .do(worker, op.put(`cells/.group/assigned/${id}/c0`, '', { lease }))
-        .commit(),
-    );
-    const claim = async (): Promise<number> => (await wait(keys.kv.put('cells/c0/owner', 'old', { lease }))).revision;
-    const owner = { name: 'old', address: '', token: await claim() };
-    const directory = await wait(group.directory());
-    expect(directory.lookup('c0')).toEqual(owner);
-    expect(await wait(group.status())).toMatchObject({
-      workers: [{ isLegacy: true, resources: 1 }],
-      resources: [{ owner }],
-    });
-    await wait(keys.kv.delete('cells/c0/owner'));
+  it('and a new worker refuse a group with a worker that publishes no tokens, until it has stopped', async () => {
+    const { world, admin, keys, group, wait, join, owns } = await start(1);
+    const errors: unknown[] = [];
+    await wait(group.directory({ onError: (error) => errors.push(error) }));
+    const session = await wait(admin.lease.session(5));
+    const { lease } = session;
+    const key = `cells/.group/workers/${BigInt.asUintN(64, lease).toString(16)}`;
+    await wait(keys.kv.put(key, '{"name":"old","weight":1,"zone":""}', { lease }));
     await world.advance(100);
-    expect(directory.lookup('c0')).toBeUndefined();
-    const token = await claim();
-    expect(await wait(directory.waitFor('c0'))).toEqual({ ...owner, token });
+    const refusal = { code: Code.failedPrecondition, message: expect.stringMatching(/"old".*upgrade it to 0\.6\.0/) };
+    expect(errors).toMatchObject([refusal]);
+    await expect(wait(group.directory())).rejects.toMatchObject(refusal);
+    await expect(join('a')).rejects.toMatchObject(refusal);
+    await wait(session.close());
+    await owns([await join('a')], [1], 1_000);
   });
 });
 

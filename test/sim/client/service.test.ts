@@ -60,7 +60,12 @@ it('runs a call again if another cell deletes a value that it has only counted',
           for (let id = 10; id < 50; id++) free.put(String(id), id);
         },
         count: ({ free: { size } }) => sleep(1_000).then(() => size),
-        takeLast: async ({ neighbour }) => (await neighbour('north')).free.delete('49'),
+        takeLast: async ({ inCell }) => {
+          const { free } = inCell('north');
+          const isFree = (await free.get('49')) !== undefined;
+          free.delete('49');
+          return isFree;
+        },
       },
     });
     await using _ = await service.serve();

@@ -94,8 +94,6 @@ export const drain = onRecipe(async (target) => {
   if (named(group, worker).length === 0)
     fail(`the group ${JSON.stringify(name)} has no worker ${JSON.stringify(worker)}`);
   await client.ownership.group(name).drain(worker);
-  if (group.workers.some(({ isCoordinator, isLegacy }) => isCoordinator && isLegacy))
-    warnOf("the group's oldest worker runs a release before 0.2.0, so nothing moves until it is upgraded");
   const left = (): number => named(group, worker).reduce((sum, { resources }) => sum + resources, 0);
   for (const endMs = performance.now() + waitMs; ; await pause(POLL_MS)) {
     group = await read(target);

@@ -92,7 +92,7 @@ function writeInPart(scene: Scene, tx: StmAttempt, key: string, { steps }: Run):
 
 export function defineService(scene: Scene, records: Records, keys: Keys, place: Place) {
   const outbox = keys.outbox.open<number>(OUTBOX);
-  const neighbourShare = scene.pick([0, 0.1, 0.4]);
+  const inCellShare = scene.pick([0, 0.1, 0.4]);
   const [sendShare, peekShare] = [scene.pick([0.05, 0.15, 0.3]), scene.pick([0, 0.05, 0.2])];
 
   const step = async (context: Context, run: Run, isWrite: boolean): Promise<Step> => {
@@ -101,12 +101,12 @@ export function defineService(scene: Scene, records: Records, keys: Keys, place:
       outbox.addIn(context.tx, value);
       return { kind: 'message', value };
     }
-    const other = scene.chance(neighbourShare) ? scene.pick(records.cells) : undefined;
-    if (other !== undefined && scene.chance(0.5))
+    if (scene.chance(inCellShare)) {
+      const other = scene.pick(records.cells);
       return access(scene, other, context.inCell(other), scene.pick(records.ids), isWrite, run);
-    const [cell, collections] = other === undefined ? [context.cell, context] : [other, await context.neighbour(other)];
-    if (!isWrite && scene.chance(0.4)) return scan(scene, cell, collections);
-    return access(scene, cell, collections, scene.pick(records.ids), isWrite, run);
+    }
+    if (!isWrite && scene.chance(0.4)) return scan(scene, context.cell, context);
+    return access(scene, context.cell, context, scene.pick(records.ids), isWrite, run);
   };
 
   const giveUp = ({ number }: Run): never => {

@@ -27,7 +27,7 @@ export class Counter {
   readonly #adder: Adder;
   readonly #key: Uint8Array;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(adder: Adder, key: Uint8Array) {
     this.#adder = adder;
     this.#key = unpooled(key);
@@ -70,7 +70,7 @@ export class Sequence {
   #last = 0;
   #reserving: Promise<void> | undefined;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(counter: Counter, blockSize: number) {
     this.#counter = counter;
     this.#blockSize = blockSize;

@@ -30,7 +30,7 @@ export class Counters {
   readonly #adder: Adder;
   readonly #mergeable = new Set<MergeableCounter>();
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection) {
     this.#adder = new Adder(connection);
   }
@@ -69,7 +69,7 @@ export class Counters {
   /**
    * Abandons all mergeable counters.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   close(): void {
     for (const counter of [...this.#mergeable]) counter.abandon();

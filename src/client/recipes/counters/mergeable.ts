@@ -68,7 +68,7 @@ export class MergeableCounter implements AsyncDisposable {
   #running: Promise<unknown> = Promise.resolve();
   #waiting: Promise<Tallies> | undefined;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection, prefix: Uint8Array, options: MergeableCounterOptions, onClosed: () => void) {
     this.#connection = connection;
     this.#prefix = unpooled(prefix);

@@ -53,7 +53,7 @@ export class RateLimiter {
   /** After a refusal, a read comes before the next add, so that refusals cost no writes. */
   #wasRefused = false;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(adder: Adder, key: Uint8Array, { limit, windowSeconds }: RateLimiterOptions) {
     this.#adder = adder;
     this.#key = unpooled(key);

@@ -72,7 +72,7 @@ export class Outboxes {
   readonly #watch: Watches;
   readonly #locks: Locks;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection, watch: Watches, locks: Locks) {
     this.#connection = connection;
     this.#watch = watch;
@@ -91,7 +91,7 @@ export class Outbox<T = unknown> {
   readonly #space: Space;
   readonly #locks: Locks;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(space: Space, locks: Locks) {
     this.#space = space;
     this.#locks = locks;

@@ -5,14 +5,20 @@ import { ownershipErrors } from '../../../errors/ownership.js';
 import { clientErrors } from '../../../errors.js';
 import { callback, check, checkOptions, type Fields, refuseOptions, text, wholeNumber } from '../../base/arguments.js';
 import { callSafely, reporterOf } from '../../base/callbacks.js';
-import { unlessAborted, waitForShared, whenAborted, withCancellation } from '../../base/cancellation.js';
+import { unlessAborted, whenAborted, withCancellation } from '../../base/cancellation.js';
 import { sharingTimeout } from '../../base/serial.js';
 import { quoted, type Sync, SyncTracker } from '../../base/sync.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { type CacheChange, type CacheOptions, NearCache } from '../../watch/near-cache.js';
-import { LegacyTokens } from './compat/legacy-tokens.js';
 import type { GroupAccess } from './context.js';
-import { decodeProgress, decodeWorker, type Progress, type WorkerRecord } from './records.js';
+import {
+  checkWorkers,
+  decodeProgress,
+  decodeWorker,
+  type Progress,
+  refusalOfWorker,
+  type WorkerRecord,
+} from './records.js';
 import type { Owner } from './status.js';
 
 export interface OwnerWaitOptions extends CallOptions {
@@ -27,7 +33,7 @@ export class OwnerDirectory implements Disposable {
   readonly #access: GroupAccess;
   readonly #closing = new AbortController();
   readonly #sync = new SyncTracker(() => `the directory of ${quoted(this.#access.layout.group)}`);
-  readonly #legacy: LegacyTokens;
+  readonly #report: (error: unknown) => void;
   readonly #workers = new Map<string, WorkerRecord>();
   /** For each assigned resource, its workers and their published tokens. No inner map is empty. */
   readonly #assignments = new Map<string, Map<string, number | undefined>>();
@@ -38,14 +44,13 @@ export class OwnerDirectory implements Disposable {
 
   private constructor(access: GroupAccess, onError: CacheOptions['onError']) {
     this.#access = access;
-    const report = reporterOf(this.#sync.resource, onError);
-    this.#legacy = new LegacyTokens(access, this.#closing.signal, report, (id) => this.#review([id]));
+    this.#report = reporterOf(this.#sync.resource, onError);
   }
 
   /**
    * Resolves once the owners are loaded. The directory closes when `closed` aborts.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   static async open(access: GroupAccess, options: CacheOptions, closed: AbortSignal): Promise<OwnerDirectory> {
     const { connection, kv, watches, layout } = access;
@@ -63,19 +68,13 @@ export class OwnerDirectory implements Disposable {
       const parts: Sync[] = [];
       for (const prefix of [layout.workers, layout.assignments]) {
         const cache = await NearCache.open(connection, kv, watches, prefix, remaining());
+        if (prefix === layout.workers) checkWorkers(cache.values());
         directory.#apply([...cache.values()].map((one) => ({ key: one.key, kv: one })));
         cache.onChange((changes) => directory.#apply(changes));
         whenAborted(cache.signal, () => directory.close());
         parts.push(cache.sync);
       }
       directory.#sync.follow(parts);
-      const attempted = directory.#legacy.attempted();
-      await waitForShared(
-        connection.environment,
-        attempted,
-        remaining(),
-        `${directory.sync.resource} is still loading`,
-      );
       return directory;
     } catch (error) {
       directory.close();
@@ -138,6 +137,8 @@ export class OwnerDirectory implements Disposable {
         workers.add(key.worker);
         if (kv === undefined || kv.lease === 0n) this.#workers.delete(key.worker);
         else this.#workers.set(key.worker, decodeWorker(kv.value));
+        const refusal = kv && refusalOfWorker(kv);
+        if (refusal !== undefined) this.#report(refusal);
       } else if (key?.kind === 'assignment') {
         resources.add(key.resource);
         this.#setAssignment(key.worker, key.resource, kv && decodeProgress(kv.value));
@@ -173,16 +174,12 @@ export class OwnerDirectory implements Disposable {
   /** The assignments of a worker that is leaving outlast its key, and do not count. */
   #find(id: string): Owner | undefined {
     let owner: Owner | undefined;
-    let hasLegacyWorker = false;
-    for (const [workerId, published] of this.#assignments.get(id) ?? []) {
+    for (const [workerId, token] of this.#assignments.get(id) ?? []) {
       const worker = this.#workers.get(workerId);
       if (worker === undefined) continue;
-      hasLegacyWorker ||= worker.isLegacy;
-      const token = worker.isLegacy ? this.#legacy.tokenOf(id, workerId) : published;
       if (token !== undefined && token > (owner?.token ?? 0))
         owner = { name: worker.name, address: worker.address, token };
     }
-    this.#legacy.setFollowed(id, hasLegacyWorker);
     return owner;
   }
 

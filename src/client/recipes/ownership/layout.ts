@@ -18,7 +18,7 @@ import { utf8 } from '../shared/reader.js';
 /** The segment that holds the group's own keys. No resource may have this ID. */
 export const GROUP_SEGMENT = '.group';
 
-/** The keys that every protocol has. */
+/** The keys that say which worker has which resource. */
 export type GroupKey =
   | { readonly kind: 'worker'; readonly worker: string }
   | { readonly kind: 'resource'; readonly resource: string }

@@ -18,7 +18,15 @@ import { type Handling, Holdings } from './holdings.js';
 import { workerIdOf } from './layout.js';
 import { LoadSampler } from './meter.js';
 import { Publisher } from './publisher.js';
-import { decodeWorker, encodeLoads, encodeProgress, encodeWorker, type Offer, type Phase } from './records.js';
+import {
+  checkWorkers,
+  decodeWorker,
+  encodeLoads,
+  encodeProgress,
+  encodeWorker,
+  type Offer,
+  type Phase,
+} from './records.js';
 import { HEDGE_AFTER_MS, successionMs } from './timeouts.js';
 
 export interface MemberSettings extends Handling, Offer {
@@ -94,6 +102,7 @@ export class Membership {
     const token = response.responses[0]?.responseRange?.kvs[0]?.createRevision ?? response.header?.revision ?? 0;
     const workers = await NearCache.open(connection, kv, watches, layout.workers, options);
     this.#workers = workers;
+    checkWorkers(workers.values());
     workers.onChange(() => this.#review(workers, { key, token }));
     this.#review(workers, { key, token });
     void this.#reportLoads();

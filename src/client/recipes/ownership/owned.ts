@@ -30,7 +30,7 @@ export class OwnedResource<Prepared = unknown> {
   readonly #meter: Meter;
   readonly #prepared: Prepared;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(
     id: string,
     key: Uint8Array,

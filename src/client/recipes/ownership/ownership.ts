@@ -54,7 +54,7 @@ export class Ownership {
   readonly #access: Omit<GroupAccess, 'layout'>;
   readonly #closing = new AbortController();
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection, kv: Kv, watches: Watches) {
     this.#access = { connection, kv, watches };
   }
@@ -68,7 +68,7 @@ export class Ownership {
   /**
    * Closes the directories, and stops all workers without a handover, so their resources move when their leases expire.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   close(): void {
     this.#closing.abort();
@@ -80,7 +80,7 @@ export class OwnershipGroup {
   readonly #access: GroupAccess;
   readonly #closed: AbortSignal;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(access: GroupAccess, closed: AbortSignal) {
     this.#access = access;
     this.#closed = closed;

@@ -1,9 +1,12 @@
 // The values of a group's keys, which are JSON objects. Invalid fields get their defaults, so that one bad key cannot stop
-// the group. Workers of protocol 1 read only `name`, `weight` and `zone`, and ignore the other fields and keys.
+// the group.
 
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import { ownershipErrors } from '../../../errors/ownership.js';
+import type { RpcError } from '../../../errors.js';
 import { utf8 } from '../shared/reader.js';
 
-/** Workers of protocol 2 publish their tokens, and as coordinators apply loads, caps, draining and delays. */
+/** Every worker publishes it. Without it, a process of 0.6.0 or later would take the worker for one of 0.1.0. */
 const PROTOCOL = 2;
 
 /** Weights are whole numbers, so that sums of them are exact. */
@@ -51,9 +54,9 @@ export interface Offer extends Traits {
   readonly address: string;
   readonly resourcesMax: number | undefined;
   readonly restartDelayMs: number;
-  /** The worker prepares for a resource before it claims it. Workers of release 0.2.0 neither set nor read this. [compat:peer] */
+  /** The worker prepares for a resource before it claims it. */
   readonly prepares?: boolean;
-  /** Undefined for the default, and for workers of release 0.3.0. [compat:peer] */
+  /** Undefined for the default. */
   readonly prepareTimeoutMs?: number | undefined;
   /** The methods and collections of the worker's service, if it has one. */
   readonly service?: readonly string[] | undefined;
@@ -66,8 +69,6 @@ export type Phase = (typeof PHASES)[number];
 export interface WorkerRecord extends Offer {
   readonly phase: Phase;
   readonly prepares: boolean;
-  /** The worker uses protocol 1. */
-  readonly isLegacy: boolean;
 }
 
 export const encodeWorker = (
@@ -90,7 +91,7 @@ export const encodeWorker = (
 
 export function decodeWorker(value: Uint8Array): WorkerRecord {
   const fields = fieldsOf(value);
-  const { name, address, resourcesMax, restartDelayMs, prepares, prepareTimeoutMs, phase, protocol, service } = fields;
+  const { name, address, resourcesMax, restartDelayMs, prepares, prepareTimeoutMs, phase, service } = fields;
   return {
     ...traitsOf(fields),
     name: asText(name),
@@ -101,8 +102,25 @@ export function decodeWorker(value: Uint8Array): WorkerRecord {
     prepareTimeoutMs: isDelay(prepareTimeoutMs) ? prepareTimeoutMs : undefined,
     service: Array.isArray(service) ? service.map(asText) : undefined,
     phase: PHASES.find((known) => known === phase) ?? 'active',
-    isLegacy: !isCount(protocol) || protocol < PROTOCOL,
   };
+}
+
+/**
+ * The error for a live worker that publishes no protocol. Such a worker publishes no tokens, so its resources would seem to
+ * have no owner. As the coordinator, it would ignore caps and draining.
+ */
+export function refusalOfWorker({ lease, value }: KeyValue): RpcError | undefined {
+  const { name, protocol } = fieldsOf(value);
+  const isOutdated = lease !== 0n && typeof name === 'string' && protocol === undefined;
+  return isOutdated ? ownershipErrors.outdatedWorker(name) : undefined;
+}
+
+/** Throws the first refusal of one of these workers. */
+export function checkWorkers(workers: Iterable<KeyValue>): void {
+  for (const worker of workers) {
+    const refusal = refusalOfWorker(worker);
+    if (refusal !== undefined) throw refusal;
+  }
 }
 
 /** The value of an assignment. The coordinator writes it empty. */

@@ -38,8 +38,6 @@ export interface WorkerStatus {
   readonly resourcesMax: number | undefined;
   readonly state: WorkerState;
   readonly isCoordinator: boolean;
-  /** The worker's library is older. As the coordinator, it ignores loads, caps, draining, delays and failures. */
-  readonly isLegacy: boolean;
   /** The number of resources that are assigned to the worker or that it is still handing over. */
   readonly resources: number;
   /** The sum of the loads of the resources that it owns. Undefined if it reports none. */
@@ -175,8 +173,13 @@ export async function readStatus(reader: Reader, layout: Layout): Promise<GroupS
   });
   const members = [...group.workers.values()].sort((a, b) => a.token - b.token);
   const workers = members.map(
-    ({ id, name, lease, address, zone, weight, resourcesMax, phase, isLegacy }, i): WorkerStatus => ({
-      ...{ name, lease, address, zone, weight, resourcesMax, isLegacy },
+    ({ id, name, lease, address, zone, weight, resourcesMax, phase }, i): WorkerStatus => ({
+      name,
+      lease,
+      address,
+      zone,
+      weight,
+      resourcesMax,
       state: group.drained.has(name) ? 'draining' : phase === 'recovering' ? 'failing' : phase,
       isCoordinator: i === 0,
       resources: counts.get(id) ?? 0,

@@ -51,7 +51,7 @@ export class OwnershipWorker<Prepared = unknown> {
   /**
    * Resolves when the worker is registered. It stops without a handover when `closed` aborts.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   static async start(access: GroupAccess, settings: WorkerSettings, closed: AbortSignal): Promise<OwnershipWorker> {
     const worker = new OwnershipWorker(access, settings, closed);

@@ -3,7 +3,7 @@
 // An ID is taken while its HELD key or its IDS key exists. The first has no lease, and lasts while the job exists. The
 // second always has one. The worker moves it to a lease of the job's `keepMs`, and then deletes the first with the job.
 //
-// A job may also end without that: by `ackOp`, in a worker of 0.5.0, or while leases are refused. Its HELD and NAMES keys
+// A job may also end without that: by `ackOp`, or while leases are refused. Its HELD and NAMES keys
 // then stay. Nobody knows when it ended, so `keepMs` counts from when it was due, and any process deletes the keys afterwards.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
@@ -21,12 +21,10 @@ import type { Space } from '../shared/space.js';
 import { leaseForId, SHARED_SECONDS_MAX } from './id-leases.js';
 import { DATA, HELD, IDS, NAMES } from './stored.js';
 
-/** Producers of 0.5.0 know only the IDS key, so a new one lasts this long whatever `keepMs` is. */
+/** A new IDS key lasts this long whatever `keepMs` is. Workers rely on that if a job ends promptly. */
 export const KEEP_MS_DEFAULT = 24 * 60 * 60 * 1_000;
 /** A job that ends this soon needs no new lease for the default. The rest of the lease's slack allows for skewed clocks. */
 const PROMPT_MS = (SHARED_SECONDS_MAX * 1_000) / 2;
-/** Finding the ID of a job of 0.5.0 makes the server read all IDs of the queue. */
-const SEARCHED_IDS_MAX = 10_000;
 
 /** The value of a NAMES key. */
 export interface Naming {
@@ -147,21 +145,13 @@ export class Ids {
     }
   }
 
-  /** The deletions that free the ID of a job at once. */
+  /**
+   * The deletions that free the ID of a job at once. A stored job of 0.5.0 or earlier has no NAMES key, so its ID lasts
+   * until the lease of its IDS key ends.
+   */
   async discardOps(job: string, options: CallOptions): Promise<RequestOpInit[]> {
-    const space = this.#space;
-    const remaining = sharingTimeout(space.environment, options);
-    const reads = [op.get(space.key(DATA, job), { keysOnly: true }), op.get(space.key(NAMES, job))] as const;
-    const [data, name] = (await this.#reads.add(reads, options)).map(({ kvs }) => kvs[0]);
-    const naming = namingOf(name);
-    if (naming !== undefined) return this.#endOps(job, naming.id, false);
-    if (data === undefined) return [];
-    // A producer of 0.5.0 has written only the IDS key, at the revision of the job.
-    const { count } = await space.kv.prefix(space.prefix(IDS), { ...remaining(), countOnly: true });
-    if (count === 0 || count > SEARCHED_IDS_MAX) return [];
-    const created = { minCreateRevision: data.createRevision, maxCreateRevision: data.createRevision };
-    const { kvs } = await space.kv.prefix(space.prefix(IDS), { ...remaining(), ...created });
-    return kvs.filter(({ value }) => textOf(value) === job).map(({ key }) => deleteIfOf(job, key));
+    const naming = namingOf(await this.#space.kv.get(this.#space.key(NAMES, job), options));
+    return naming === undefined ? [] : this.#endOps(job, naming.id, false);
   }
 
   /** Resolves to whether the ID was taken. */

@@ -35,7 +35,7 @@ export class Job<T = unknown> {
   readonly signal: AbortSignal;
   readonly #claim: Claim;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(claim: Claim, value: T, signal = claim.session.signal) {
     this.#claim = claim;
     this.id = claim.job.id;

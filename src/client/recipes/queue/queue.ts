@@ -89,7 +89,7 @@ export class Queues {
   readonly #connection: Connection;
   readonly #watch: Watches;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection, watch: Watches) {
     this.#connection = connection;
     this.#watch = watch;
@@ -112,7 +112,7 @@ export class Queue<T = unknown> {
   /**
    * `attemptsMax` is a limit that the caller enforces itself, as a saga does for each step.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   constructor(space: Space, attemptsMax = Number.POSITIVE_INFINITY) {
     this.#space = space;

@@ -1,6 +1,5 @@
-// Release 0.5.0 freed a job's ID 24 hours after the job was added. The worker of an older job could therefore add its successor
-// under the same ID, as a weekly job does. The client that has claimed such a job still can, although the job now keeps its ID for
-// all others.
+// The handler of a job that is over 24 hours old may add its successor under the same ID, as a weekly job does. The job keeps
+// its ID against all other clients. Without this exception, the successor would count as a duplicate, and the job would not recur.
 
 import { wallMs } from '../../base/environment.js';
 import type { CallOptions } from '../../connection/options.js';

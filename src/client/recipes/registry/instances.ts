@@ -36,7 +36,7 @@ export class InstanceList<T = unknown> implements Disposable {
   /** Undefined after a change, until the list is needed again. */
   #instances: readonly Instance<T>[] | undefined;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(prefix: Uint8Array, cache: NearCache) {
     this.#prefix = unpooled(prefix);
     this.#cache = cache;

@@ -31,12 +31,8 @@ export interface RegistryContext {
   readonly connection: Connection;
   readonly kv: Kv;
   readonly watches: Watches;
-  /** Aborts when the registry closes, which it also does with its client. @internal */
-  readonly closed?: AbortSignal;
-  /** @deprecated Ignored. It is part of the released declarations. */
-  readonly leases?: unknown;
-  /** @deprecated Ignored, like `leases`. */
-  readonly open?: unknown;
+  /** Aborts when the registry closes, which it also does with its client. */
+  readonly closed: AbortSignal;
 }
 
 /** An instance of a service. It stays registered, or registers again, until it is closed. */
@@ -60,14 +56,14 @@ export class Registration<T = unknown> implements AsyncDisposable {
     const host = Host.of(context.connection);
     const resource = `the registration ${quoted(key)}`;
     const openSession = (stop: AbortSignal) => host.session(key, stop, graceMs, ttlSeconds);
-    const closed = host.closed.aborted ? host.closed : (context.closed ?? host.closed);
+    const closed = host.closed.aborted ? host.closed : context.closed;
     this.#supervisor = new Supervisor({ resource, environment, closed, openSession, onError }, 'current');
   }
 
   /**
    * Resolves once the instance is listed. After a rejection, nothing renews its key.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   static async open<T>(
     context: RegistryContext,

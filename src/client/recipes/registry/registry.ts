@@ -35,12 +35,12 @@ type OpenCache = (prefix: Bytes, options: CacheOptions) => Promise<NearCache>;
 
 /** Registers and finds the instances of services. It works with Hexkeep and with etcd. */
 export class Registry {
-  readonly #context: RegistryContext;
+  readonly #context: Omit<RegistryContext, 'closed'>;
   readonly #openCache: OpenCache;
   /** Ends the registrations since the last `close`. */
   #closing = new AbortController();
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection, kv: Kv, watches: Watches, openCache: OpenCache) {
     this.#context = { connection, kv, watches };
     this.#openCache = openCache;
@@ -79,7 +79,7 @@ export class Registry {
   /**
    * Abandons all registrations, whose instances are removed after their TTL. Later ones are not affected.
    *
-   * @deprecated Not part of the public API.
+   * @internal
    */
   close(): void {
     const closing = this.#closing;

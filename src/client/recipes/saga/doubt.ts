@@ -1,7 +1,7 @@
 // A step is in doubt if it may have taken effect outside the store. No error shows that it has not, so every call of its function
 // that does not complete the step leaves a doubt, unless that call ends with `abort`.
 //
-// The job's error carries the doubt from one attempt to the next, because workers of every release keep that field.
+// The job's error carries the doubt from one attempt to the next, because workers of 0.6.0 keep that field too.
 
 import { workerErrors } from '../../../errors/worker.js';
 import type { Interruption } from '../queue/claim.js';

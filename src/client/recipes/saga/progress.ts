@@ -2,10 +2,7 @@
 
 /** Lies outside the keys that waiting workers watch, so that a saga's progress does not wake them. */
 export const RECORDS = 'progress';
-/**
- * An index of the stuck sagas. Workers of releases before 0.2.0 do not maintain it, so the records decide.
- * [compat:peer]
- */
+/** An index of the stuck sagas. It lacks those that 0.1.0 has stored, so the records decide. [compat:data] */
 export const STUCK = 'stuck';
 /** Forgotten IDs (runs.ts). The key of the empty ID, which no saga has, is put with each, so its version counts them. */
 export const TOMBSTONES = 'forgotten';

@@ -37,7 +37,7 @@ export async function runOps<Input>(
 export class SagaRecords<Input = unknown> {
   readonly #space: Space;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(space: Space) {
     this.#space = space;
   }
@@ -124,7 +124,7 @@ export class SagaRecords<Input = unknown> {
     const ops = stored && (await opsOf(recordOf(stored), key));
     if (stored === undefined || ops === undefined) return false;
     const txn = this.#space.txn(SpaceReserve.HALF_RESERVE).if(when.modRevision(key, '=', stored.modRevision));
-    // A worker of 0.5.0 or earlier may have ended the saga, and has then left these keys. [compat:peer]
+    // A worker of 0.5.0 or earlier may have ended the saga, and has then left these keys. [compat:data]
     const overdue = forgetOverdueOp(this.#space, recordOf<Progress<Input>>(stored).job);
     return (await txn.do(...ops, op.delete(this.#space.key(STUCK, id)), overdue).commit(options)).succeeded;
   }

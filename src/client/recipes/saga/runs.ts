@@ -1,9 +1,8 @@
 // Gives a saga that is started again under the same ID other idempotency keys than its earlier run.
 //
-// Workers of releases before 0.2.0 derive a key from the ID alone, and may retry a step that a newer worker has tried.
-// So the first run of an ID keeps that key, and only later runs add a suffix. To tell them apart, `forget` leaves a
-// tombstone. After TOMBSTONES_MAX of them it leaves no more, and every saga that starts from then on counts as a later
-// run. [compat:peer]
+// The first run of an ID derives its keys from the ID alone, and only later runs add a suffix. To tell them apart, `forget`
+// leaves a tombstone. After TOMBSTONES_MAX of them it leaves no more, and every saga that starts from then on counts as a
+// later run. A stored saga must keep its keys, because a worker may retry a step that has taken effect. [compat:data]
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';

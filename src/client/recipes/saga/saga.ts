@@ -76,7 +76,7 @@ export class Sagas {
   readonly #connection: Connection;
   readonly #watch: Watches;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(connection: Connection, watch: Watches) {
     this.#connection = connection;
     this.#watch = watch;
@@ -112,7 +112,7 @@ export class Saga<Input = unknown> extends SagaRecords<Input> {
   readonly #definition: Definition<Input>;
   readonly #queue: Queue<string>;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(space: Space, definition: Definition<Input>) {
     super(space);
     this.#space = space;

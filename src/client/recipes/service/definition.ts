@@ -81,8 +81,6 @@ export type MethodContext<State extends Schemas, Stored extends Schemas = Record
     readonly token: number;
     /** The call's transaction, for `queue.enqueueIn`, `outbox.addIn`, `collection.in` and any other key. */
     readonly tx: StmAttempt;
-    /** Reads the whole state of another cell, and may conflict with any change there. Prefer `peek` and `inCell`. */
-    readonly neighbour: (cell: string) => Promise<CellState<State, Stored>>;
     /** Aborts when the method has timed out or the worker loses the cell. */
     readonly signal: AbortSignal;
   };
@@ -152,7 +150,7 @@ export function parseDefinition(definition: {
   checkOptions(definition, { state: record, stored: record, methods: record, queries: record }, 'definition');
   const { state = {}, stored = {}, methods, queries = {} } = definition;
   // An object with `then` would be taken for a promise.
-  const reserved = ['then', 'cell', 'token', 'tx', 'neighbour', 'signal'];
+  const reserved = ['then', 'cell', 'token', 'tx', 'signal'];
   const functions = checked<() => unknown>('methods', methods, nameExcept('then'), callback);
   const reading = checked<() => unknown>('queries', queries, nameExcept('then', ...functions.keys()), callback);
   return {

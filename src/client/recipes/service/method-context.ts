@@ -9,7 +9,7 @@ import { internalsOf } from '../../stm/internals.js';
 import type { StmAttempt } from '../../stm/stm.js';
 import { resourceId } from '../ownership/context.js';
 import type { CellValues } from './definition.js';
-import { Memory } from './memory.js';
+import type { Memory } from './memory.js';
 import { type Misplaced, NONE_MISPLACED, refusing } from './misplaced.js';
 import { type CellKeys, keysOf } from './protocol.js';
 import { CellView } from './reads/view.js';
@@ -44,9 +44,7 @@ export class MethodContexts {
   readonly #serving: Serving;
   readonly #memory: Memory;
   readonly #token: number;
-  /** A timeout of a method may cancel such a read, so no later method may run. */
-  readonly #neighbours = new Map<string, Promise<Memory>>();
-  /** The checks of the other cells that methods have used. The same holds for these. */
+  /** The checks of the other cells that methods have used. A timeout of a method may cancel one, so no later method may run. */
   readonly #checks = new Map<string, Promise<Misplaced>>();
   #misplaced = NONE_MISPLACED;
 
@@ -78,9 +76,8 @@ export class MethodContexts {
       timers,
       peek: (cell: string) => misuse.asRead(asLibraryRead(() => this.#peek(tx, cell, signal))),
       inCell: (cell: string) => this.#inCell(tx, cell, signal),
-      neighbour: (cell: string) => misuse.asRead(asLibraryRead(() => this.#neighbour(tx, cell, signal))),
-      // A collection may have one of the names that release 0.5.0 had not reserved. [compat:program]
-      ...this.#collections(tx, this.#memory, this.#misplaced),
+      // A collection may hide `now`, `send`, `timers`, `peek` or `inCell`. Renaming it would rename its stored keys. [compat:data]
+      ...this.#all(tx, this.#memory.keys, this.#misplaced, (codec) => new CellCollection(tx, this.#memory, codec)),
     };
   }
 
@@ -105,10 +102,6 @@ export class MethodContexts {
       all[name] = new AttemptCollection(tx, connection, new Codec(`${keys.stored}${name}/`, schema));
     for (const [name, error] of misplaced) all[name] = refusing(error);
     return all;
-  }
-
-  #collections(tx: StmAttempt, memory: Memory, misplaced: Misplaced): object {
-    return this.#all(tx, memory.keys, misplaced, (codec) => new CellCollection(tx, memory, codec));
   }
 
   #inCell(tx: StmAttempt, cell: string, signal: AbortSignal): object {
@@ -139,16 +132,5 @@ export class MethodContexts {
       return [name, error ? refusing(error) : new CellView(memory, new Codec(`${keys.state}${name}/`, schema), tx)];
     };
     return Object.fromEntries(Array.from(state, viewOf));
-  }
-
-  async #neighbour(tx: StmAttempt, cell: string, signal: AbortSignal): Promise<object> {
-    const keys = this.#keysOf(cell);
-    const load = async (): Promise<Memory> => {
-      if (keys === this.#memory.keys) return this.#memory;
-      const { kvs, header } = await this.#serving.kv.prefix(keys.state, { signal });
-      return new Memory(keys, kvs, header?.revision ?? 0);
-    };
-    const memory = await this.#neighbours.getOrInsertComputed(cell, load);
-    return this.#collections(tx, memory, await this.#misplacedIn(keys, signal));
   }
 }

@@ -27,7 +27,7 @@ export async function refuseOtherService({ kv, layout }: GroupAccess, names: rea
     .filter(({ lease }) => lease !== 0n)
     .sort((a, b) => a.createRevision - b.createRevision)
     .map(({ value }) => decodeWorker(value))
-    // Workers of release 0.5.0 publish no names. [compat:peer]
+    // A worker that has joined without a service publishes no names.
     .flatMap(({ name, service }) => (service === undefined ? [] : [{ name, service }]));
   const [oldest] = workers;
   if (oldest === undefined) return;

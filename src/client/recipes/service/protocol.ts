@@ -68,7 +68,7 @@ export interface Request {
 export class MethodError extends Error {
   readonly code: string | number | undefined;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(name: string, message: string, code: string | number | undefined) {
     super(message);
     this.name = name;

@@ -100,9 +100,6 @@ function sharedOf(access: GroupAccess, closed: AbortSignal): Shared {
   };
 }
 
-/** The declarations of 0.5.0 require only these parts. */
-type ReleasedDefinition = Pick<Definition, 'state' | 'stored' | 'methods'> & Partial<Definition>;
-
 /** The leases and watches of a group outlast the service's object, which a program may define again for every call. */
 const groupsByConnection = new WeakMap<Connection, Map<string, Shared>>();
 
@@ -111,12 +108,12 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
   readonly #calling: Shared;
   readonly #definition: Definition;
 
-  /** @deprecated Not part of the public API. */
-  constructor(access: GroupAccess, closed: AbortSignal, definition: ReleasedDefinition) {
+  /** @internal */
+  constructor(access: GroupAccess, closed: AbortSignal, definition: Definition) {
     const { connection, layout } = access;
     const groups = groupsByConnection.getOrInsertComputed(connection, () => new Map<string, Shared>());
     this.#calling = groups.getOrInsertComputed(layout.group, () => sharedOf(access, closed));
-    this.#definition = { methodNames: new Map(), queries: new Map(), ...definition };
+    this.#definition = definition;
   }
 
   /**
@@ -295,7 +292,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
       await worker.close().catch(report);
       throw error;
     });
-    return new CellWorker(connection.environment, worker, this.#calling);
+    return new CellWorker(this.#calling, worker);
   }
 }
 

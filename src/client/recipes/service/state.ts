@@ -34,9 +34,8 @@ export class CellCollection<T, Input = T> {
   readonly #table: Table;
   readonly #use: StateUse;
 
-  // The unused parameter is part of the declarations of 0.5.0.
-  /** @deprecated Not part of the public API. */
-  constructor(attempt: StmAttempt, memory: Memory, codec: Codec<T>, _report?: unknown) {
+  /** @internal */
+  constructor(attempt: StmAttempt, memory: Memory, codec: Codec<T>) {
     this.#attempt = attempt;
     this.#memory = memory;
     this.#codec = codec;

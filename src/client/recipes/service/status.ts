@@ -1,7 +1,7 @@
 // Reads how the calls of a service fare, for kvctl and the dashboard.
 //
-// Workers report their failures, long waits and dead letters. A worker that is paused or blocked cannot, one of release 0.5.0
-// ignores sends and timers, and a cell may have no owner. So what waits in some cells is also read from the store.
+// Workers report their failures, long waits and dead letters. A worker that is paused or blocked cannot, and a cell may have
+// no owner. So what waits in some cells is also read from the store.
 
 import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
 import type { Layout } from '../ownership/layout.js';
@@ -125,8 +125,7 @@ export async function inspectGroup(reader: Reader, layout: Layout, agesMax?: num
   });
   const workers = pages.workers.kvs.map(({ value }) => decodeWorker(value));
   const isService = workers.some(({ service }) => service !== undefined);
-  // The service workers of release 0.5.0 publish only that they prepare. [compat:peer]
-  if (workers.length > 0 && !workers.some(({ prepares }) => prepares)) return { ...group, service: undefined };
+  if (workers.length > 0 && !isService) return { ...group, service: undefined };
 
   const reports = pages.reports.kvs.map(({ value }) => decodeReport(value));
   const reported = reportedCells(reports);

@@ -2,7 +2,6 @@
 
 import { serviceErrors } from '../../../errors/service.js';
 import { check, keySegment } from '../../base/arguments.js';
-import type { ClientEnvironment } from '../../base/environment.js';
 import type { Sync } from '../../base/sync.js';
 import { admitDirectWrite, inBackground } from '../../connection/direct-writes.js';
 import type { CallOptions } from '../../connection/options.js';
@@ -10,22 +9,19 @@ import type { GroupAccess } from '../ownership/context.js';
 import type { OwnershipWorker } from '../ownership/worker.js';
 import type { Cell } from './cell.js';
 import { refusalOfCall } from './method-scope.js';
-import { decodeResult, type Request } from './protocol.js';
+import type { Request } from './protocol.js';
 import { requestOf, type ServiceCallOptions, unsentError } from './request.js';
 import { traceCall } from './spans.js';
 
 /** Serves its share of the cells until it or its client is closed. It recovers from every error. */
 export class CellWorker implements AsyncDisposable {
-  readonly #environment: ClientEnvironment;
-  readonly #access: GroupAccess | undefined;
+  readonly #access: GroupAccess;
   readonly #worker: OwnershipWorker<Cell>;
   /** Whether the worker follows its cells and their calls. It suits a readiness probe. */
   readonly sync: Sync;
 
-  // The first two parameters are part of the declarations of 0.5.0.
-  /** @deprecated Not part of the public API. */
-  constructor(environment: ClientEnvironment, worker: OwnershipWorker<Cell>, access?: GroupAccess) {
-    this.#environment = environment;
+  /** @internal */
+  constructor(access: GroupAccess, worker: OwnershipWorker<Cell>) {
     this.#access = access;
     this.#worker = worker;
     this.sync = worker.sync;
@@ -52,13 +48,12 @@ export class CellWorker implements AsyncDisposable {
   async #handle(cell: string, method: string, input: unknown, options: ServiceCallOptions): Promise<unknown> {
     check('cell', cell, keySegment);
     check('method', method, keySegment);
-    const request = requestOf(this.#environment, [cell, method], input, options);
+    const request = requestOf(this.#access.connection.environment, [cell, method], input, options);
     const owned = this.#worker.get(cell);
     if (owned === undefined) throw unsentError(cell, request, serviceErrors.notOwner(cell));
     admitDirectWrite();
     // The cell goes on to run the calls of other tasks.
     const handle = (sent: Request): Promise<Uint8Array> => inBackground(() => owned.prepared.handle(sent));
-    if (this.#access === undefined) return decodeResult(await handle(request));
     return await traceCall(this.#access, 'handle', [cell, method], request, handle);
   }
 

@@ -12,7 +12,7 @@ const MESSAGE =
 const asked = new WeakSet<Connection>();
 
 /**
- * Asks once for each client, in the background. etcd and release 0.5.0 do not tell, so they cause no warning. Neither does a
+ * Asks once for each client, in the background. etcd does not tell, so it causes no warning. Neither does a
  * simulated or embedded cluster, which ends with its test.
  */
 export function warnOfUnboundedHistory(connection: Connection): void {

@@ -86,7 +86,7 @@ export class RecipeWorker implements AsyncDisposable {
   readonly #supervisor: Supervisor;
   readonly #stopped: Promise<void>;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(
     recipe: { readonly connection: Connection; readonly watch: Watches; readonly name: string },
     options: WorkerOptions & { readonly onError?: ((error: unknown) => void) | undefined },

@@ -18,7 +18,7 @@ export class CellView<T> {
   /** A method also sees what it and the earlier calls of its commit have read and written. */
   readonly #attempt: StmAttempt | undefined;
 
-  /** @deprecated Not part of the public API. */
+  /** @internal */
   constructor(memory: Memory, codec: Codec<T>, attempt?: StmAttempt) {
     this.#memory = memory;
     this.#codec = codec;

@@ -1,9 +1,9 @@
-// The IDs of jobs in a queue that producers and workers of release 0.5.0 share.
+// The IDs of jobs in a queue that producers and workers of release 0.6.0 share.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, type Queue, type Session, textOf } from '../../src/client/index.js';
 import { startCluster } from '../../src/node/embedded.js';
-import { clientOf, hasRelease, RELEASE_0_5 } from '../support/harness/release.js';
+import { clientOf, hasRelease, RELEASE_0_6 } from '../support/harness/release.js';
 import { LONG_WAIT } from '../support/harness/wait.js';
 
 const HOUR_MS = 3_600_000;
@@ -13,13 +13,13 @@ interface Release {
   readonly session: Session;
 }
 
-describe.runIf(hasRelease(RELEASE_0_5))('beside 0.5.0', () => {
+describe.runIf(hasRelease(RELEASE_0_6))('beside 0.6.0', () => {
   let cluster: Awaited<ReturnType<typeof startCluster>>;
   const releases = {} as Record<'old' | 'new', Release>;
   let queues = 0;
 
   beforeAll(async () => {
-    const OldClient = await clientOf(RELEASE_0_5);
+    const OldClient = await clientOf(RELEASE_0_6);
     cluster = await startCluster({ nodes: 1 });
     const start = async (client: Client): Promise<Release> => ({ client, session: await client.lease.session(600) });
     releases.old = await start(new OldClient({ endpoints: cluster.endpoints }));
@@ -56,7 +56,7 @@ describe.runIf(hasRelease(RELEASE_0_5))('beside 0.5.0', () => {
     expect(await add(mix.second)).not.toBe(job);
   });
 
-  it('an ID outlasts its lease while old workers fail its job, and ends when one finishes it', async () => {
+  it('an ID outlasts its lease while old workers fail its job, and ends a day after one has finished it', async () => {
     const { of, add, claim } = newQueue();
     const job = await add('new');
     await (await claim('old')).fail('failed', { retry: false });
@@ -64,6 +64,8 @@ describe.runIf(hasRelease(RELEASE_0_5))('beside 0.5.0', () => {
     await of('old').requeue(job);
     expect(await add('new')).toBe(job);
     await (await claim('old')).ack();
+    expect(await add('new')).toBe(job);
+    await cluster.advanceTime(25 * HOUR_MS);
     expect(await add('new')).not.toBe(job);
   });
 
@@ -78,7 +80,8 @@ describe.runIf(hasRelease(RELEASE_0_5))('beside 0.5.0', () => {
   it('a new worker deletes the keys that an old one has left', async () => {
     const { of, add, claim, keys } = newQueue();
     await add('new');
-    await (await claim('old')).ack();
+    const job = await claim('old');
+    await releases.old.client.kv.txn().if(job.guard()).do(job.ackOp()).commit();
     await using _worker = of('new').worker(() => {});
     await cluster.advanceTime(25 * HOUR_MS);
     await expect.poll(async () => (await keys()).filter((key) => !key.includes('/waiting/')), LONG_WAIT).toEqual([]);
