@@ -1,20 +1,21 @@
 // The build steps after tsc: makes the commands executable, builds the dashboard, bundles the server into one
-// file, makes the demo and jepsen-lite self-contained, adds CommonJS versions of the package's exports, and writes
-// the SBOM.
+// file, makes the demo and jepsen-lite self-contained, reduces the declarations to the public ones, adds CommonJS
+// versions of the package's exports, and writes the SBOM.
 import {
   chmodSync,
   copyFileSync,
   cpSync,
   existsSync,
+  globSync,
   mkdirSync,
   readdirSync,
   readFileSync,
   rmSync,
-  statSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { rolldown } from 'rolldown';
+import { keepPublicDeclarations } from './declarations/public.mjs';
 import { isPackage, withSlashes } from './module-ids.mjs';
 import { writeSbom } from './release/sbom.mjs';
 
@@ -117,10 +118,13 @@ for (const file of jepsenModules) {
   writeFileSync(packaged, packaged === file ? text : text.replace(/^\/\/# sourceMappingURL=.*$/m, ''));
 }
 
-// From version 6, TypeScript loads Node's types only for a project that lists them, or a declaration that asks for them.
 const entries = Object.values(exports).flatMap((entry) => entry.import ?? []);
+const declarations = entries.map(({ types }) => types);
+keepPublicDeclarations('dist', declarations);
+
+// From version 6, TypeScript loads Node's types only for a project that lists them, or a declaration that asks for them.
 const NODE_TYPES = '/// <reference types="node" />\n';
-for (const { types } of entries) writeFileSync(types, NODE_TYPES + readFileSync(types, 'utf8'));
+for (const file of declarations) writeFileSync(file, NODE_TYPES + readFileSync(file, 'utf8'));
 
 // Jest and TypeScript's older settings cannot `require` ES modules. So the exports and their declarations are also built as
 // CommonJS, in a directory whose package.json declares that.
@@ -142,10 +146,7 @@ await modules.write({
   preserveModulesRoot: 'dist',
 });
 await modules.close();
-for (const folder of ['src', 'proto']) {
-  const isDeclaration = (path) => statSync(path).isDirectory() || path.endsWith('.d.ts');
-  cpSync(join('dist', folder), join(commonjs, folder), { recursive: true, filter: isDeclaration });
-}
+for (const file of globSync('**/*.d.ts', { cwd: 'dist' })) cpSync(join('dist', file), join(commonjs, file));
 writeFileSync(join(commonjs, 'package.json'), '{ "type": "commonjs" }\n');
 
 writeSbom(bundles.flatMap(({ output }) => output.flatMap((chunk) => chunk.moduleIds ?? [])));

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Extractor, ExtractorConfig } from '@microsoft/api-extractor';
+import { compilerOptionsOf } from './release/typescript.mjs';
 
 /** Every export of the client library, by section and in page order. */
 const SECTIONS = {
@@ -90,10 +91,11 @@ function readModel() {
   const folder = mkdtempSync(join(tmpdir(), 'hexkeep-api-'));
   const apiJsonFilePath = join(folder, 'api.json');
   const silent = { default: { logLevel: 'none' } };
+  const entry = join(root, 'dist', 'src', 'client', 'index.d.ts');
   const configObject = {
     projectFolder: root,
-    mainEntryPointFilePath: join(root, 'dist', 'src', 'client', 'index.d.ts'),
-    compiler: { tsconfigFilePath: join(root, 'tsconfig.json') },
+    mainEntryPointFilePath: entry,
+    compiler: { overrideTsconfig: { compilerOptions: compilerOptionsOf(root), files: [entry] } },
     apiReport: { enabled: false },
     docModel: { enabled: true, apiJsonFilePath },
     dtsRollup: { enabled: false },
@@ -134,8 +136,7 @@ function commentOf({ docComment = '' }) {
 
 function memberLines(member) {
   const comment = commentOf(member);
-  // Released members that only the library needs keep working, but are not documented.
-  if (member.isProtected || /@deprecated[\s*]+Not part of the public API/.test(comment)) return [];
+  if (member.isProtected) return [];
   if (member.kind === 'Constructor' && comment === '') return [];
   // Dedent continuation lines; the caller indents the whole member.
   return [`${comment}${declared(member).replace(/^ {2}/gm, '')}`];

@@ -1,21 +1,17 @@
 // Writes the public types of the client library as data, from which the `library` search world draws its careless
 // programs. Run by `npm run generate`; `--check` only compares.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-
-// The project's own compiler has no stable API, but API Extractor brings one that does.
-const ts = createRequire(import.meta.resolve('@microsoft/api-extractor'))('typescript');
+import { compilerOptionsOf, ts } from './release/typescript.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const entry = join(root, 'src', 'client', 'index.ts');
 const folder = join(root, 'jepsen-lite', 'search', 'library', 'careless');
 const instancesFile = join(folder, 'instances.ts');
-const { compilerOptions } = JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8'));
 const program = ts.createProgram(
   [entry, instancesFile],
-  ts.convertCompilerOptionsFromJson(compilerOptions, root).options,
+  ts.convertCompilerOptionsFromJson(compilerOptionsOf(root), root).options,
 );
 const checker = program.getTypeChecker();
 const instances = checker.getTypeAtLocation(
@@ -43,8 +39,7 @@ const isOwn = (symbol) => symbol.declarations?.[0].getSourceFile().fileName.star
 
 const isGiven = (symbol) => Boolean(symbol?.flags & ts.SymbolFlags.Class) || GIVEN_INTERFACES.includes(symbol?.name);
 
-const isInternalTag = ({ name, text }) =>
-  name === 'internal' || (name === 'deprecated' && ts.displayPartsToString(text).startsWith('Not part of'));
+const isInternalTag = ({ name }) => name === 'internal';
 
 function isPublic(symbol) {
   const declaration = symbol.declarations?.[0];

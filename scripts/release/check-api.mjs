@@ -3,15 +3,15 @@
 import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { unaccepted } from './accepted-breaks.mjs';
-import { BASELINE, entryPoints, readJson } from './baseline.mjs';
+import { BASELINE, entryPoints } from './baseline.mjs';
 import { Comparison } from './compare-types.mjs';
 import { report } from './report.mjs';
-import { ts } from './typescript.mjs';
+import { compilerOptionsOf, ts } from './typescript.mjs';
 
 const current = entryPoints(resolve('.'));
 const released = new Map(readdirSync(join(BASELINE, 'api')).map((name) => [name, resolve(BASELINE, 'api', name)]));
 
-const { options } = ts.convertCompilerOptionsFromJson(readJson('tsconfig.json').compilerOptions, resolve('.'));
+const { options } = ts.convertCompilerOptionsFromJson(compilerOptionsOf('.'), resolve('.'));
 const program = ts.createProgram([...released.values(), ...current.values()], { ...options, skipLibCheck: false });
 const comparison = new Comparison(program);
 

@@ -2,7 +2,6 @@
 //
 // The compiler's assignability is not enough: it treats two versions of a class with private members as unrelated,
 // compares the parameters of methods in both directions, and does not notice that an optional property was removed.
-import { isInternal } from './internals.mjs';
 import { ts } from './typescript.mjs';
 
 const { SymbolFlags, TypeFlags, ModifierFlags, SignatureKind } = ts;
@@ -22,7 +21,6 @@ const has = (item, flags) => (item.flags & flags) !== 0;
 const hasModifier = ({ valueDeclaration }, flags) =>
   valueDeclaration !== undefined && (ts.getCombinedModifierFlags(valueDeclaration) & flags) !== 0;
 const isPrivate = (symbol) => symbol.name.startsWith('#') || hasModifier(symbol, ModifierFlags.Private);
-const isTagged = (symbol) => symbol?.declarations?.some(isInternal) === true;
 const isOptional = (symbol) => has(symbol, SymbolFlags.Optional);
 const isReadonly = (symbol) =>
   hasModifier(symbol, ModifierFlags.Readonly) ||
@@ -89,9 +87,9 @@ export class Comparison {
 
   /** @param {Creator} creator */
   #types(old, now, creator, path) {
-    // The baseline declares an internal type as `any`.
+    // The build declares an internal type as `any`.
     if (old === now || has(old, TypeFlags.Any)) return [];
-    if (isTagged(now.aliasSymbol ?? now.symbol)) return [`${this.#nameOf(now) ?? path}: became internal`];
+    if (has(now, TypeFlags.Any)) return [`${this.#nameOf(old) ?? path}: became internal`];
     const results = this.#resultsOf(old, now);
     if (!isObject(old) || !isObject(now)) return this.#values(old, now, creator, path);
     if (this.#isBuiltIn(old) || this.#isBuiltIn(now)) return this.#builtIns(old, now, creator, path);
@@ -198,7 +196,6 @@ export class Comparison {
       const at = `${path}.${name}`;
       if (now === undefined) found.push(`${at}: was removed`);
       else if (old === now) continue;
-      else if (isTagged(now)) found.push(`${at}: became internal`);
       else if (creator === 'package' && isOptional(now) && !isOptional(old)) found.push(`${at}: became optional`);
       else if (creator === 'package' && isReadonly(now) && !isReadonly(old)) found.push(`${at}: became read-only`);
       else if (hasModifier(now, ModifierFlags.Protected) && !hasModifier(old, ModifierFlags.Protected))
@@ -214,7 +211,8 @@ export class Comparison {
 
   /** Every overload that the caller may use needs a compatible one on the other side. */
   #signatures(old, now, kind, creator, path) {
-    const isCallable = ({ declaration }) => !hasModifier({ valueDeclaration: declaration }, ModifierFlags.Private);
+    const isCallable = ({ declaration }) =>
+      !hasModifier({ valueDeclaration: declaration }, ModifierFlags.NonPublicAccessibilityModifier);
     const [supplied, expected] = ordered(old, now, creator).map((type) =>
       this.#checker.getSignaturesOfType(type, kind).filter(isCallable),
     );

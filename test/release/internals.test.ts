@@ -1,96 +1,103 @@
-// Takes a baseline from a release without tags, with the tags of a later source, and checks later builds against it.
+// The build ships only the public declarations.
 
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { globSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
+import { expectCompiles, RESOLUTIONS } from '../package/project.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { ROOT } from '../support/harness/paths.js';
-import { type Outcome, PASSED, runScript, writeFiles } from './checks.js';
+import { writeFiles } from './checks.js';
 
 const folder = temporaryFolder('internals');
-const [released, current] = [join(folder, 'released'), join(folder, 'current')];
 afterAll(() => removeFolder(folder));
 
-const TAGGED = `
-interface Shared { size: number }
-interface Router { route(key: string): number; shared: Shared }
-interface Budget { bytes: number }
-/** @internal */
-interface Wiring<T> { budget: Budget; value: T }
-interface Status { term: number }
-export interface Deps {
-  /** Hooks. @internal */
-  hooks?: Router;
-  name?: string;
+/** The text of each declaration file below `root`, by its path. */
+const declarationsIn = (root: string): Record<string, string> =>
+  Object.fromEntries(
+    globSync('**/*.d.ts', { cwd: root }).map((file) => [file, readFileSync(join(root, file), 'utf8')]),
+  );
+
+it('the build removes what is tagged, and what only that reaches', () => {
+  const dist = join(folder, 'sample');
+  writeFiles(dist, {
+    'index.d.ts': "export { Member } from './member.js';",
+    'member.d.ts': `import type { Router, Shared as Both, Wiring } from './parts.js';
+import type { Store } from './store.js';
+interface Status {
+    term: number;
+    /** @internal */
+    store: Store;
 }
 export declare class Member {
-  /** @internal */
-  get services(): Router;
-  shared: Shared;
-  status: Status;
-  stop(): void;
+    /** @internal */
+    constructor(store: Store);
+    /** Routes. @internal */
+    get router(): Router;
+    start(both: Both, wiring: Wiring<string>): import('./parts.js').Result<Status>;
 }
-export declare function start(deps: Deps, wiring?: Wiring<string>): Member;
+export declare function unexported(store: Store): void;`,
+    'parts.d.ts': `export interface Router { shared: Shared }
+/** Stays. */
+export interface Shared { Router: number }
+export type Result<T> = T[];
+/** @internal */
+export interface Wiring<T> { router: Router; value: T }`,
+    'store.d.ts': 'export declare class Store {}',
+  });
+  const module = pathToFileURL(join(ROOT, 'scripts', 'declarations', 'public.mjs'));
+  const script = `import('${module}').then(({ keepPublicDeclarations }) => keepPublicDeclarations('.', ['index.d.ts']))`;
+  execFileSync(process.execPath, ['-e', script], { cwd: dist });
+  expect(declarationsIn(dist)).toEqual({
+    'index.d.ts': "export { Member } from './member.js';\nexport {};\n",
+    'member.d.ts': `import type { Shared as Both, Wiring } from './parts.js';
+interface Status {
+    term: number;
+}
+export declare class Member {
+    protected constructor(internal: never);
+    start(both: Both, wiring: Wiring<string>): import('./parts.js').Result<Status>;
+}
 export {};
-`;
-
-const projectWith = (declarations: string): Record<string, string | object> => ({
-  'package.json': { name: 'p', type: 'module', exports: { '.': { import: { types: './dist/src/index.d.ts' } } } },
-  'tsconfig.json': { compilerOptions: { strict: true, module: 'nodenext', lib: ['es2023'], types: [] } },
-  'dist/src/index.d.ts': declarations,
-  'test/release/accepted-breaks.json': [],
+`,
+    'parts.d.ts': `/** Stays. */
+export interface Shared { Router: number }
+export type Result<T> = T[];
+export type Wiring<T = any> = any;
+export {};
+`,
+  });
 });
 
-function checkAfter(...edits: readonly (readonly [from: string, to: string])[]): Outcome {
-  for (const [from] of edits) expect(TAGGED).toContain(from);
-  writeFiles(current, projectWith(edits.reduce((text, [from, to]) => text.replace(from, to), TAGGED)));
-  return runScript('check-api', current);
-}
-
-beforeAll(() => {
-  writeFiles(released, projectWith(TAGGED.replaceAll('@internal', '')));
-  writeFiles(current, { 'src/index.ts': TAGGED });
-  const module = pathToFileURL(join(ROOT, 'scripts', 'release', 'record-api.mjs'));
-  const script = `import('${module}').then(({ recordApi }) => recordApi(process.argv[1]))`;
-  execFileSync(process.execPath, ['-e', script, released], { cwd: current });
-}, 60_000);
-
-describe('internal declarations', () => {
-  it('are not in the baseline, nor is what only they reach', () => {
-    const baseline = readFileSync(join(current, 'test/release/baseline/api/p.d.mts'), 'utf8');
-    const names = [...baseline.matchAll(/declare \w+ (\w+)/g)].map(([, name]) => name);
-    expect(names.sort()).toEqual(['Deps', 'Member', 'Shared', 'Status', 'Wiring', 'start']);
-    expect(baseline).not.toMatch(/hooks|services|budget/);
+describe('the built declarations', () => {
+  it('have no tagged part, and no internal type of the client library', () => {
+    const INTERNAL = /@internal|(?:class|interface) (?:Connection|Space|Claim|GroupAccess|Memory|AttemptInternals)\b/;
+    const files = Object.entries(declarationsIn(join(ROOT, 'dist')));
+    expect(files.map(([file]) => file)).toContain(join('cjs', 'src', 'client', 'index.d.ts'));
+    expect(files.flatMap(([file, text]) => (INTERNAL.test(text) ? [file] : []))).toEqual([]);
   });
 
-  it('may change or disappear', () => {
-    const outcome = checkAfter(
-      ['route(key: string): number', 'route(key: bigint): string'],
-      ['bytes: number', 'limit: bigint'],
-      ['value: T', 'added: T'],
-      ['/** @internal */\n  get services(): Router;', ''],
-    );
-    expect(outcome).toEqual(PASSED);
-  });
+  it('compile as ES modules and as CommonJS, and let a program construct only the public classes', async () => {
+    const project = join(folder, 'project');
+    mkdirSync(join(project, 'node_modules'), { recursive: true });
+    symlinkSync(ROOT, join(project, 'node_modules', 'hexkeep'), 'junction');
+    const code = `
+      import { Client, Kv, MethodError, type Session } from 'hexkeep';
+      export * as embedded from 'hexkeep/embedded';
+      export * as grpc from 'hexkeep/grpc';
+      export * as server from 'hexkeep/server';
 
-  it('do not hide a public part that is removed, changed or tagged later', () => {
-    const { problems } = checkAfter(
-      ['stop(): void;', ''],
-      ['size: number', 'size: string'],
-      ['hooks?:', 'hooks:'],
-      ['name?:', '/** @internal */ name?:'],
-      ['interface Status', '/** @internal */ interface Status'],
-      [', wiring?: Wiring<string>', ''],
-    );
-    expect(problems.toSorted()).toEqual([
-      'Deps.hooks: became required',
-      'Deps.name: became internal',
-      'Member.stop: was removed',
-      'Shared.size: changed from number to string',
-      'Status: became internal',
-      'start(wiring): was removed',
-    ]);
+      export const kv: Kv = new Client({ endpoints: ['localhost:2379'] }).kv;
+      export const codeOf = (error: unknown) => error instanceof MethodError && error.code;
+      // @ts-expect-error
+      new Kv();
+      // @ts-expect-error
+      export class Own extends Kv { constructor() { super(); } }
+      // @ts-expect-error
+      export const end = (session: Session) => session.gone();
+    `;
+    // This project does not set `skipLibCheck`.
+    await expectCompiles(project, code, undefined, [RESOLUTIONS.nodenext]);
   });
 });
