@@ -4,16 +4,10 @@
 
 import { spawn } from 'node:child_process';
 import { delimiter } from 'node:path';
-import {
-  cachedBuild,
-  RELEASE_0_2,
-  RELEASE_0_3,
-  RELEASE_0_4,
-  RELEASE_0_5,
-} from '../dist/test/support/harness/release.js';
+import { cachedBuild, RELEASE_0_6 } from '../dist/test/support/harness/release.js';
 
 /** jepsen-lite/search/scale/previous-release.ts must describe each of them. */
-const COMMITS = [RELEASE_0_2, RELEASE_0_3, RELEASE_0_4, RELEASE_0_5];
+const COMMITS = [RELEASE_0_6];
 
 const builds = await Promise.all(COMMITS.map(cachedBuild));
 const env = { ...process.env, HEXKEEP_PREVIOUS_RELEASE: builds.join(delimiter) };

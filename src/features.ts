@@ -15,24 +15,9 @@ export interface Feature {
 
 /**
  * A release that adds a log entry, a stored record or a peer request adds a row with the next version. A row is deleted once
- * OLDEST_CLUSTER_VERSION has reached it.
+ * OLDEST_CLUSTER_VERSION has reached it, so the table is empty while that is also the newest version.
  */
-export const features = {
-  batchedGets: { since: 8, name: 'forwarding gets in batches' },
-  exemptCopies: { since: 8, name: 'exempting the copies of moved keys from the space quota' },
-  keyHashes: { since: 8, name: 'hashing keys without their history' },
-  recoveryCount: { since: 8, name: 'ending sessions at a partition recovery' },
-  stagedChanges: { since: 8, name: 'staging the changes of a transaction in its partitions' },
-  switchover: { since: 8, name: 'a switchover to a standby' },
-  systemVoters: { since: 8, name: 'limiting the voters of the system group' },
-  watchFilters: { since: 8, name: 'filtering watch events at a replica' },
-  confirmedQuotas: { since: 9, name: 'confirming the usage of a quota with other members' },
-  failoverEpochs: { since: 9, name: 'numbering promotions and swapping roles' },
-  leaseRevisions: { since: 9, name: 'giving each lease of a transaction its own revision' },
-  partitionedStandby: { since: 9, name: 'a standby with several partitions' },
-  spaceReports: { since: 9, name: 'asking a member for its space' },
-  spaceReserve: { since: 10, name: 'letting workers use the reserve of the space quota' },
-} as const satisfies Record<string, Feature>;
+export const features = {} as const satisfies Record<string, Feature>;
 
 /** The version that an incarnation implies. Release 0.1.0 stored no other. [compat:data] */
 export const INCARNATION_VERSION = 5;
@@ -50,13 +35,16 @@ export const oldEntryRules = {
 } as const satisfies Record<string, Feature>;
 
 /**
- * The version of release 0.2.0, the older of the two releases beside which this one runs. Data of a lower version is
- * converted before its member starts (src/node/compat/old-data.ts), and its cluster is raised to this one before it serves.
+ * The oldest cluster version at which this release runs: that of release 0.6.0. A member with data of a lower version starts
+ * only after a stop of all members, and its cluster is raised to this version before it serves.
  */
-export const OLDEST_CLUSTER_VERSION = 7;
+export const OLDEST_CLUSTER_VERSION = 10;
 
 /** The newest cluster version that this release supports. New clusters start at it. */
-export const NEWEST_CLUSTER_VERSION: number = Math.max(...Object.values(features).map(({ since }) => since));
+export const NEWEST_CLUSTER_VERSION: number = Math.max(
+  OLDEST_CLUSTER_VERSION,
+  ...[...Object.values<Feature>(features), ...Object.values(oldEntryRules)].map(({ since }) => since),
+);
 
 /** The state of the system group, or a peer with the newest version that its release supports. */
 export interface Versioned {

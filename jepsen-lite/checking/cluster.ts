@@ -30,8 +30,6 @@ export class ClusterChecks {
   /** The progress of each replica at its last check. */
   readonly #checked = new WeakMap<MvccStore, string>();
   #hasFailed = false;
-  /** Set it before a node starts with the code of an earlier release. */
-  hasRunEarlierRelease = false;
 
   /** `intact` lists the running nodes whose data no fault has damaged. */
   constructor(cluster: CheckedCluster, intact: () => readonly (readonly [name: string, node: Node])[]) {
@@ -75,7 +73,7 @@ export class ClusterChecks {
         this.#fail(`${group} of ${name}`, report.problems);
         for (const [peer, other] of reports) {
           if (peer.incarnation !== incarnation) continue;
-          this.#fail(`${group} of ${name} and ${peer.name}`, differences(report, other, this.hasRunEarlierRelease));
+          this.#fail(`${group} of ${name} and ${peer.name}`, differences(report, other));
         }
         reports.set(replica, report);
         comparisons += report.comparisons;

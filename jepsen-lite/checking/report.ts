@@ -9,9 +9,6 @@ export interface Summary {
   readonly facts: ReadonlyMap<string, string>;
 }
 
-/** The fact that a replica loses when it runs an earlier release (alarm-origin.ts). */
-export const ALARM_ORIGINS = 'the list of alarm origins';
-
 export class StoreReport {
   readonly problems: string[] = [];
   readonly summaries: Summary[] = [];
@@ -44,13 +41,11 @@ export const liveBytesOf = (versions: Iterable<Current>): number =>
   [...versions].reduce((sum, one) => sum + one.kv.key.length + valueBytesOf(one), 0);
 
 /** Where two replicas of a group differ although they have applied the same entries. */
-export function differences(one: StoreReport, other: StoreReport, hasRunEarlierRelease = false): string[] {
-  const comparable = (facts: Summary['facts']): Summary['facts'] =>
-    hasRunEarlierRelease ? new Map([...facts].filter(([name]) => name !== ALARM_ORIGINS)) : facts;
+export function differences(one: StoreReport, other: StoreReport): string[] {
   const report = new StoreReport();
   for (const { position, facts } of one.summaries) {
     const peer = other.summaries.find((summary) => summary.position === position);
-    if (peer !== undefined) report.expectAll(`${position},`, comparable(facts), comparable(peer.facts));
+    if (peer !== undefined) report.expectAll(`${position},`, facts, peer.facts);
   }
   return report.problems;
 }

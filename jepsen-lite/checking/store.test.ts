@@ -13,8 +13,7 @@ async function reportWith(origin: AlarmOrigin): Promise<StoreReport> {
   return checkStore(replica.store);
 }
 
-it('compares the origins of alarms, unless an earlier release has run', async () => {
+it('compares the origins of alarms', async () => {
   const [one, other] = [await reportWith(AlarmOrigin.BY_MEMBER), await reportWith(AlarmOrigin.UNRECORDED)];
   expect(differences(one, other)).toEqual([expect.stringContaining('alarm origins')]);
-  expect(differences(one, other, true)).toEqual([]);
 });

@@ -25,7 +25,7 @@ import type { Segment } from '../../src/mvcc/history/segments/segment.js';
 import { readBuckets } from '../../src/mvcc/state/key-buckets.js';
 import type { StateGeneration, StateSnapshot } from '../../src/storage/storage-types.js';
 import { checkBuckets } from './buckets.js';
-import { ALARM_ORIGINS, describeVersion, liveBytesOf, nameOf, type StoreReport } from './report.js';
+import { describeVersion, liveBytesOf, nameOf, type StoreReport } from './report.js';
 import { bytesOf, checkLinks, checkSegments, recordsIn } from './segments.js';
 
 /** The records that replicas store byte for byte alike. */
@@ -105,6 +105,6 @@ async function tablesIn(view: StateSnapshot): Promise<Map<string, string>> {
   const records = unpack(await view.get(metaKey('alarms')));
   const alarms = records.map((record) => AlarmMember.decode(record));
   facts.set('the list of alarms', alarms.map(({ memberID, alarm }) => `${alarm} at ${memberID}`).join());
-  facts.set(ALARM_ORIGINS, records.map(originIn).join());
+  facts.set('the list of alarm origins', records.map(originIn).join());
   return facts;
 }

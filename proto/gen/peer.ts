@@ -341,6 +341,7 @@ export interface PeerLineage {
   clusterVersion: number;
   acknowledged: Acknowledged[];
   voters: bigint[];
+  oldestClusterVersion: number;
 }
 
 /** PeerLineage as input to the encoder: omitted fields have their zero value. */
@@ -356,13 +357,14 @@ export interface PeerLineageInit {
   clusterVersion?: number | undefined;
   acknowledged?: readonly AcknowledgedInit[] | undefined;
   voters?: readonly bigint[] | undefined;
+  oldestClusterVersion?: number | undefined;
 }
 
 export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
   name: 'hexkeep.peer.v1.PeerLineage',
-  fields: { memberId: 'bigint', incarnationId: 'bigint', legacy: 'bool', directories: [() => MemberDirectory], downgrade: () => Downgrade, blank: 'bool', toMemberId: 'bigint', published: 'bool', clusterVersion: 'number', acknowledged: [() => Acknowledged], voters: ['bigint'] },
+  fields: { memberId: 'bigint', incarnationId: 'bigint', legacy: 'bool', directories: [() => MemberDirectory], downgrade: () => Downgrade, blank: 'bool', toMemberId: 'bigint', published: 'bool', clusterVersion: 'number', acknowledged: [() => Acknowledged], voters: ['bigint'], oldestClusterVersion: 'number' },
   empty(): PeerLineage {
-    return { memberId: 0n, incarnationId: 0n, legacy: false, directories: [], downgrade: undefined, blank: false, toMemberId: 0n, published: false, clusterVersion: 0, acknowledged: [], voters: [] };
+    return { memberId: 0n, incarnationId: 0n, legacy: false, directories: [], downgrade: undefined, blank: false, toMemberId: 0n, published: false, clusterVersion: 0, acknowledged: [], voters: [], oldestClusterVersion: 0 };
   },
   encodeTo(m: PeerLineageInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -380,6 +382,7 @@ export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
       for (const v of m.voters) w.uint64(fromUnsigned(v));
       w.ldelim();
     }
+    if (m.oldestClusterVersion !== undefined && m.oldestClusterVersion !== 0) w.uint32(104).uint32(m.oldestClusterVersion);
     return w;
   },
   encode(m: PeerLineageInit): Uint8Array {
@@ -432,8 +435,11 @@ export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
           while (r.pos < stop) m.voters.push(toUnsigned(r.uint64()));
           break;
         }
+        case 104:
+          m.oldestClusterVersion = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,8,9,10,11,12]);
+          skipField(r, tag, [1,2,3,4,5,6,8,9,10,11,12,13]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.PeerLineage');
@@ -1131,6 +1137,7 @@ export interface MemberAnswer {
   dataFormat: number;
   confirms: boolean;
   loginRevision: number;
+  isWaiting: boolean;
 }
 
 /** MemberAnswer as input to the encoder: omitted fields have their zero value. */
@@ -1148,13 +1155,14 @@ export interface MemberAnswerInit {
   dataFormat?: number | undefined;
   confirms?: boolean | undefined;
   loginRevision?: number | undefined;
+  isWaiting?: boolean | undefined;
 }
 
 export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
   name: 'hexkeep.peer.v1.MemberAnswer',
-  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool', lineage: () => PeerLineage, join: () => SignedMessage, offers: [() => ReplicaOffer], dataFormat: 'number', confirms: 'bool', loginRevision: 'number' },
+  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool', lineage: () => PeerLineage, join: () => SignedMessage, offers: [() => ReplicaOffer], dataFormat: 'number', confirms: 'bool', loginRevision: 'number', isWaiting: 'bool' },
   empty(): MemberAnswer {
-    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false, lineage: undefined, join: undefined, offers: [], dataFormat: 0, confirms: false, loginRevision: 0 };
+    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false, lineage: undefined, join: undefined, offers: [], dataFormat: 0, confirms: false, loginRevision: 0, isWaiting: false };
   },
   encodeTo(m: MemberAnswerInit, w: Writer): Writer {
     if (m.refused !== undefined && m.refused.length > 0) w.uint32(10).string(m.refused);
@@ -1170,6 +1178,7 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
     if (m.dataFormat !== undefined && m.dataFormat !== 0) w.uint32(88).uint32(m.dataFormat);
     if (m.confirms === true) w.uint32(96).bool(m.confirms);
     if (m.loginRevision !== undefined && m.loginRevision !== 0) writeNumber(w.uint32(104), m.loginRevision);
+    if (m.isWaiting === true) w.uint32(112).bool(m.isWaiting);
     return w;
   },
   encode(m: MemberAnswerInit): Uint8Array {
@@ -1223,8 +1232,11 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
         case 104:
           m.loginRevision = readUint64(r);
           break;
+        case 112:
+          m.isWaiting = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.MemberAnswer');

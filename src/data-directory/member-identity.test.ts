@@ -109,7 +109,7 @@ describe('the identity of a founding member', () => {
     const read = async (): Promise<Buffer> => Buffer.from((await runtime.disk.readFile(file)) ?? []);
     let first = await identify({ ...founded, partitions: 4 }, runtime);
     if (release !== 'this') {
-      first = { ...first, oldFormat: 4 };
+      first = { ...first, format: 4 };
       // Its downgrade-data changes the format, and keeps the fields that it does not know.
       const rewritten = { ...JSON.parse(String(await read())), format: 3 };
       await runtime.disk.writeFile(file, Buffer.from(`${JSON.stringify(rewritten)}\n`));

@@ -54,11 +54,8 @@ export interface Identity {
    * records. Undefined until this release has started the member.
    */
   readonly lineage?: Lineage | undefined;
-  /**
-   * The format of a directory that a release before 0.2.0 may still open. Invariant: such a directory has no segments, in
-   * which that release would see no keys, and no node runs on it. [compat:data]
-   */
-  readonly oldFormat?: number | undefined;
+  /** The format of the directory, unless the lineage has a higher cluster version. Default: FIRST_FORMAT. See `formatOf`. */
+  readonly format?: number | undefined;
   /** Set from the start of a conversion to segments until the disk space of the old records is freed. */
   readonly hasOldRecords?: true | undefined;
   /**
@@ -94,9 +91,42 @@ export const FORMAT_WITHOUT_INCARNATION = 4;
 /** Format 3 with the log in LevelDB. The first start migrates the log. */
 export const FORMAT_WITH_LEVEL_LOG = 2;
 
+/**
+ * The first format with segments. Invariant: a directory of a lower format has none, because a release that opens it would see
+ * no keys in them. [compat:data]
+ */
+export const FORMAT_WITH_SEGMENTS = 7;
+/**
+ * The format of a new or restored directory until it learns its cluster's version. That version may turn out to be too old
+ * for this release, and the release of the other members can then still open the directory.
+ */
+const FIRST_FORMAT = FORMAT_WITH_SEGMENTS;
+
+type Formatted = Pick<Identity, 'lineage' | 'format'>;
+
 /** The format is the cluster version, so the releases that the cluster refuses also refuse the directory. */
-export const formatOf = ({ lineage, oldFormat }: Pick<Identity, 'lineage' | 'oldFormat'>): number =>
-  oldFormat ?? Math.max(lineage?.clusterVersion ?? 0, OLDEST_CLUSTER_VERSION);
+export const formatOf = ({ lineage, format }: Formatted): number =>
+  Math.max(lineage?.clusterVersion ?? 0, format ?? 0) || FIRST_FORMAT;
+
+/** Whether the directory is new or restored, and has not learned its cluster's version yet. */
+function isUnused(identity: Identity): boolean {
+  const { lineage, hasOldRecords } = identity;
+  const hasHistory = (lineage?.clusterVersion ?? 0) > 0 || lineage?.legacy === true || hasOldRecords === true;
+  return !hasHistory && formatOf(identity) >= FIRST_FORMAT;
+}
+
+/** Whether the data belongs to a cluster whose version is too old for this release. Invariant: no node is started on it. */
+export const hasOldVersion = (identity: Identity): boolean =>
+  formatOf(identity) < OLDEST_CLUSTER_VERSION && !isUnused(identity);
+
+/**
+ * The change that gives a directory the oldest supported version. Its member will raise every cluster that admits it, and no
+ * release that lacks the version opens the directory again.
+ */
+export const withOldestVersion = ({ lineage }: Identity): Formatted =>
+  lineage !== undefined && lineage.clusterVersion > 0
+    ? { format: undefined, lineage: { ...lineage, clusterVersion: OLDEST_CLUSTER_VERSION } }
+    : { format: OLDEST_CLUSTER_VERSION };
 
 const first8 = (data: Buffer): bigint => createHash('sha1').update(data).digest().readBigUInt64BE(0);
 
@@ -346,8 +376,7 @@ const hex = (id: bigint): string => id.toString(16);
 const unhex = (text: string): bigint => BigInt(`0x${text}`);
 
 /** The JSON in the identity file. The earliest releases wrote only `format`, `clusterId` and `memberId`. */
-interface StoredIdentity
-  extends Partial<Omit<Identity, 'clusterId' | 'memberId' | 'members' | 'lineage' | 'oldFormat'>> {
+interface StoredIdentity extends Partial<Omit<Identity, 'clusterId' | 'memberId' | 'members' | 'lineage' | 'format'>> {
   readonly format: number;
   readonly clusterId: string;
   readonly memberId: string;
@@ -379,8 +408,8 @@ const parseLineage = ({ format, lineage }: StoredIdentity): Lineage | undefined 
     directories: new Map(lineage.directories.map(([member, directory]) => [unhex(member), unhex(directory)])),
   };
 
-const toRecord = ({ origin, lineage, oldFormat, ...identity }: Identity): StoredIdentity => ({
-  format: formatOf({ lineage, oldFormat }),
+const toRecord = ({ origin, lineage, format, ...identity }: Identity): StoredIdentity => ({
+  format: formatOf({ lineage, format }),
   ...identity,
   clusterId: hex(identity.clusterId),
   memberId: hex(identity.memberId),
@@ -399,9 +428,7 @@ const isValidLineage = (lineage: StoredLineage): boolean =>
   lineage.directories.every((pair) => HEX.test(pair?.[0]) && HEX.test(pair[1]));
 
 const isValidRecord = ({ format, clusterId, memberId, members = [], lineage }: StoredIdentity): boolean =>
-  (lineage === undefined
-    ? format <= FORMAT_WITHOUT_INCARNATION || format >= OLDEST_CLUSTER_VERSION
-    : isValidLineage(lineage)) &&
+  (lineage === undefined ? format <= FORMAT_WITHOUT_INCARNATION || format >= FIRST_FORMAT : isValidLineage(lineage)) &&
   HEX.test(clusterId) &&
   HEX.test(memberId) &&
   Array.isArray(members) &&
@@ -429,6 +456,7 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
   // cluster ID.
   const first =
     clusterId(config.initialCluster, config.clusterToken) === id ? foundersIn(config, config.clusterToken) : [];
+  const lineage = parseLineage(record);
   return {
     clusterId: id,
     memberId: unhex(record.memberId),
@@ -440,8 +468,8 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
     changed: record.changed ?? false,
     foundsRules: record.foundsRules ?? false,
     origin: record.origin ?? '',
-    lineage: parseLineage(record),
-    ...(format < OLDEST_CLUSTER_VERSION && { oldFormat: format }),
+    lineage,
+    ...(format !== formatOf({ lineage }) && { format }),
     ...(Array.isArray(record.peerAddresses) && { peerAddresses: record.peerAddresses.map(String) }),
     ...(record.hasOldRecords === true && { hasOldRecords: true }),
     ...(typeof record.name === 'string' && { name: record.name }),

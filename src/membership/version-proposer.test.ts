@@ -1,12 +1,13 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 import { ClusterVersionChange } from '../../proto/gen/upgrade.js';
-import { NEWEST_CLUSTER_VERSION as NEWEST } from '../features.js';
+import { NEWEST_CLUSTER_VERSION as NEWEST, OLDEST_CLUSTER_VERSION as OLDEST } from '../features.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { EARLIER_RELEASE, type Lineage } from '../multiraft/transport/lineage.js';
 import { newIncarnation, VersionProposer } from './version-proposer.js';
 
 const RANDOM = 77n;
+const RAISED = { incarnation: 9n, clusterVersion: OLDEST };
 const runtime = { random: { uint64: () => RANDOM, float: () => 0, below: () => 0 } };
 
 interface Scene {
@@ -18,17 +19,13 @@ interface Scene {
 
 it.each<[string, Scene, [version: number, incarnation: bigint][]]>([
   ['a new cluster lacks a founder', {}, [[NEWEST, RANDOM]]],
-  ['a founder runs release 0.2.0', { peer: { up: true, clusterVersion: 7 } }, [[7, RANDOM]]],
+  ['a founder supports only the oldest', { peer: { up: true, clusterVersion: OLDEST } }, [[OLDEST, RANDOM]]],
   ['another member leads', { ready: false }, []],
-  ['the cluster has version 4', { lineage: { legacy: true }, stateVersion: 4 }, [[7, RANDOM]]],
-  ['release 0.3.0 leads a cluster from before 0.1.0', { lineage: { legacy: true }, ready: false }, [[7, RANDOM]]],
-  [
-    'the cluster is being upgraded from version 7',
-    { lineage: { incarnation: 9n, clusterVersion: 7 }, stateVersion: 7 },
-    [],
-  ],
-  ['a follower has lost the incarnation', { lineage: { incarnation: 9n, clusterVersion: 7 }, ready: false }, [[7, 9n]]],
-  ['the cluster has version 5', { lineage: { incarnation: 9n, clusterVersion: 7 }, stateVersion: 5 }, [[7, 9n]]],
+  ['the cluster is from before 0.1.0', { lineage: { legacy: true } }, [[OLDEST, RANDOM]]],
+  ['the state has the version of the lineage', { lineage: RAISED, stateVersion: OLDEST }, []],
+  ['other founders have chosen an old one', { lineage: { incarnation: 9n, clusterVersion: 9 }, stateVersion: 9 }, []],
+  ['a follower has lost the incarnation', { lineage: RAISED, ready: false }, [[OLDEST, 9n]]],
+  ['the state has an old version', { lineage: RAISED, stateVersion: 5 }, [[OLDEST, 9n]]],
 ])('the cluster version is proposed at most once when %s', async (_, scene, expected) => {
   const { lineage, stateVersion = 0, peer = { up: false, clusterVersion: 0 }, ready = true } = scene;
   const proposed: [number, bigint][] = [];

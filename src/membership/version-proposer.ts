@@ -3,6 +3,7 @@
 
 import { ClusterVersionChange } from '../../proto/gen/upgrade.js';
 import type { Caller } from '../../proto/gen/users.js';
+import { invariant } from '../errors.js';
 import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../features.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
@@ -56,20 +57,11 @@ export class VersionProposer {
     const { ready, leader } = system.leadership;
     if (this.#isStateBehind) {
       if (leader !== NO_NODE) this.#run(this.#proposeAgain());
-    } else if (ready && system.store.clusterVersion < OLDEST_CLUSTER_VERSION) this.#run(this.#bootstrap());
-  }
-
-  /**
-   * A cluster from before 0.1.0 has no version. It gets the oldest one, like a cluster of 0.1.0, so that an operator decides
-   * when its upgrade is finished.
-   */
-  get #requiredVersion(): number {
-    const { clusterVersion, legacy } = this.#options.lineage();
-    return legacy ? Math.max(clusterVersion, OLDEST_CLUSTER_VERSION) : clusterVersion;
+    } else if (ready && system.store.clusterVersion === 0) this.#run(this.#bootstrap());
   }
 
   get #isStateBehind(): boolean {
-    return this.#options.system.store.clusterVersion < this.#requiredVersion;
+    return this.#options.system.store.clusterVersion < this.#options.lineage().clusterVersion;
   }
 
   /** A failed proposal is retried after any later call of `propose`. */
@@ -84,22 +76,26 @@ export class VersionProposer {
     });
   }
 
-  /** A connected founder of an earlier release lowers the version. One that connects later is refused. */
+  /**
+   * A connected founder of an earlier release lowers the version. One that connects later is refused. A cluster from before
+   * 0.1.0 gets the oldest version, like all old data, so that an operator decides when its upgrade is finished.
+   */
   #bootstrap(): Promise<void> {
     const { system, runtime, lineage, peers, firstVersion = NEWEST_CLUSTER_VERSION } = this.#options;
     const supported = [...peers()].filter(({ up }) => up).map(({ clusterVersion }) => clusterVersion);
-    const version = Math.min(firstVersion, ...supported);
+    const version = lineage().legacy ? OLDEST_CLUSTER_VERSION : Math.min(firstVersion, ...supported);
+    invariant(version >= OLDEST_CLUSTER_VERSION, `cannot found a cluster at version ${version}`);
     return proposeVersion(system, version, newIncarnation(lineage(), runtime), { term: system.leadership.term });
   }
 
   /**
-   * Proposes the required version if the up-to-date local state lacks it. That happens after old data was converted, and
-   * after this member alone was downgraded. A follower proposes it too, because a leader of release 0.2.0 or 0.3.0 may
-   * not. A repeated entry changes nothing.
+   * Proposes the version of the lineage if the up-to-date local state lacks it. That happens after old data was converted, and
+   * after this member alone was downgraded. A follower proposes it too, because the leader may not know it. A
+   * repeated entry changes nothing.
    */
   async #proposeAgain(): Promise<void> {
     const { system, runtime, lineage } = this.#options;
     await system.readIndex();
-    if (this.#isStateBehind) await proposeVersion(system, this.#requiredVersion, newIncarnation(lineage(), runtime));
+    if (this.#isStateBehind) await proposeVersion(system, lineage().clusterVersion, newIncarnation(lineage(), runtime));
   }
 }

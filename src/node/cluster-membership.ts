@@ -3,8 +3,15 @@
 import type { MemberAnswer } from '../../proto/gen/peer.js';
 import { addressOf, type NodeConfig } from '../config.js';
 import type { IdentityFile } from '../data-directory/identity-file.js';
-import { type Identity, markRefused, peerAddressesOf } from '../data-directory/member-identity.js';
-import { ConfigError } from '../errors.js';
+import {
+  formatOf,
+  hasOldVersion,
+  type Identity,
+  markRefused,
+  peerAddressesOf,
+} from '../data-directory/member-identity.js';
+import { ConfigError, invariant } from '../errors.js';
+import { OLDEST_CLUSTER_VERSION } from '../features.js';
 import { checkAddress } from '../membership/address-check.js';
 import { MembershipWatcher } from '../membership/membership-watcher.js';
 import { VersionProposer } from '../membership/version-proposer.js';
@@ -34,6 +41,7 @@ export interface ClusterMembershipOptions {
 export function watchMembership(options: ClusterMembershipOptions): MembershipWatcher {
   const { config, runtime, identity, identityFile, host, system, onLeaving, onRemoved } = options;
   const { clusterId, memberId: self, partitions, grows, members } = identity;
+  invariant(!hasOldVersion(identity), 'a node was started on the data of a cluster version that is too old');
   const fail = (error: unknown): void => host.fail(error);
   const watcher = new MembershipWatcher({
     clusterId,
@@ -126,6 +134,7 @@ function admissionOf(options: ClusterMembershipOptions, watcher: MembershipWatch
     self,
     dataDir,
     recorded: identity.lineage,
+    hasSupportedFormat: formatOf(identity) >= OLDEST_CLUSTER_VERSION,
     replicas,
     runtime,
     ask,

@@ -81,11 +81,8 @@ async function memberOf({ partitions, isEncrypted, hasCrashed, hasWholeLog, form
     if (run === 2) Object.assign(limits, usual);
     const log = hasWholeLog || run === 2 ? {} : { snapshotCount: 5, catchUpEntries: 0 };
     const urls = { listenPeerUrls: [peer], listenClientUrls: [client] };
-    const version =
-      format === undefined ? {} : { firstClusterVersion: 7, upgradeFinishAfterMs: Number.POSITIVE_INFINITY };
     const config = createNodeConfig({
       ...founding,
-      ...version,
       ...log,
       ...urls,
       dataDir,

@@ -88,8 +88,6 @@ export class ClusterTarget implements Target {
   }
 
   owesOwnWrites(): (response: Response) => boolean {
-    // Releases up to 0.5.0 do not give this guarantee.
-    if (this.#cluster.checks.hasRunEarlierRelease) return () => false;
     if (this.#scenario.isUndisturbed) return () => true;
     const members = this.#cluster.names.flatMap((name) => {
       const services = this.#cluster.node(name)?.services;

@@ -15,7 +15,6 @@ export interface Focus {
   readonly partitions?: readonly number[];
   readonly replicationFactor?: number;
   readonly grows?: boolean;
-  readonly firstClusterVersion?: number;
   readonly sharedLimits?: readonly LimitName[];
   /** Local limits, which each member draws from their test ranges. */
   readonly limits: readonly LimitName[];
@@ -61,10 +60,9 @@ export const FOCUSES: readonly Focus[] = [
     profile: { folders: 4, keys: 20 },
   },
   {
-    name: 'large responses during an upgrade',
+    name: 'large responses from other members',
     partitions: [2],
     replicationFactor: 1,
-    firstClusterVersion: 7,
     sharedLimits: ['applyReadKeysMax', 'applyReadBytesMax'],
     limits: [],
     faults: ['moveReplica'],

@@ -44,7 +44,7 @@ const SINGLE_MEMBER_FAILURES: readonly FaultKind[] = [
 export const EPOCH_MS = Date.UTC(2026, 0);
 /** The callers log in once, so their tokens must outlast every step of the clocks. */
 export const TOKEN_TTL_SECONDS = 1e9;
-/** The cluster versions from which an upgrade can start. */
+/** The cluster versions from which an upgrade can start. There are none unless this release adds a version. */
 const EARLIER_VERSIONS = Array.from(
   { length: NEWEST_CLUSTER_VERSION - OLDEST_CLUSTER_VERSION },
   (_, at) => OLDEST_CLUSTER_VERSION + at,
@@ -99,9 +99,8 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
   const hasShortLog = dice.chance(0.6);
   const changesRules = partitions > 1 && dice.chance(0.3);
   const restarts = dice.chance(0.2);
-  const firstClusterVersion =
-    focus?.firstClusterVersion ?? (dice.chance(0.2) ? dice.pick(EARLIER_VERSIONS) : undefined);
-  const upgrades = firstClusterVersion !== undefined;
+  const upgrades = dice.chance(0.2) && EARLIER_VERSIONS.length > 0;
+  const firstClusterVersion = upgrades ? dice.pick(EARLIER_VERSIONS) : NEWEST_CLUSTER_VERSION;
   const encrypted = dice.chance(0.05);
   // Production limits allow the most requests.
   const { shared, members } = dice.chance(focus ? 0.7 : 0.3)

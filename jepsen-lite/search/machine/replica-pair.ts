@@ -5,7 +5,7 @@ import { Event } from '../../../proto/gen/kv.js';
 import { KVService, LeaseService, WatchService } from '../../../proto/gen/rpc.js';
 import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import { Code, errors, RpcError } from '../../../src/errors.js';
-import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../../../src/features.js';
+import { NEWEST_CLUSTER_VERSION, oldEntryRules } from '../../../src/features.js';
 import { limits } from '../../../src/limits.js';
 import { CommandKind, type HashResult } from '../../../src/mvcc/state-machine-types.js';
 import { NO_NODE, type NodeId } from '../../../src/raft/raft-types.js';
@@ -65,9 +65,9 @@ export class ReplicaPair implements Target {
     return [...this.#running].filter(([, { group }]) => group.isRunning).map(([action]) => action);
   }
 
-  /** Some seeds start as a cluster whose upgrade is not finished. The action `upgrade` finishes it. */
+  /** Some seeds start with the rules under which an old log replays. The action `upgrade` ends them. */
   async start(): Promise<void> {
-    this.#raiseVersion(this.#dice.chance(0.2) ? OLDEST_CLUSTER_VERSION : NEWEST_CLUSTER_VERSION);
+    this.#raiseVersion(this.#dice.chance(0.2) ? oldEntryRules.reserveDuringAlarm.since - 1 : NEWEST_CLUSTER_VERSION);
     this.#leader = await this.#start(LEADER, this.#hosts[0]);
     this.#follower = await this.#start(FOLLOWER, this.#hosts[1]);
   }

@@ -22,7 +22,7 @@ import { COMPARED_FIELDS } from './evaluation.js';
 import { type Bounds, countWhile, EVERYTHING, type History, spanOf } from './history.js';
 import type { Dice, Option, Profile, RequestKind } from './profile.js';
 import type { Call, Request } from './target.js';
-import { hasDeletedPut, operation, TXN_OPS_MAX, withoutConflicts } from './validation.js';
+import { operation, TXN_OPS_MAX, withoutConflicts } from './validation.js';
 
 const UNUSUAL_KEYS = ['\0', '\0\0', 'a', 'a\0', 'a/', 'a0', 'a/0\0', 'a/0/x', '\x80', '\xff', '\xff\xff'];
 const UNUSUAL_INTEGERS = ['-0', '01', '+1', '9223372036854775807', '-9223372036854775808', '9223372036854775808'];
@@ -49,8 +49,6 @@ export class Generator {
   readonly #keys: readonly Uint8Array[];
   /** The leases that requests use. Some may have ended. */
   readonly #leases: bigint[];
-  /** The first lease that a put of the latest random transaction names. */
-  #txnLease = 0n;
   /** Those of `#leases` that are thought not to exist. */
   readonly #ended: Set<bigint>;
   #compacted = 1;
@@ -98,7 +96,6 @@ export class Generator {
       return this.#putMany(1 + this.#dice.below(this.#profile.keysPerPutMax), last.response.ID);
     if (this.#ended.size > 0 && this.#dice.chance(0.2)) return this.#grant(this.#dice.pick([...this.#ended]));
     const next = this.#requests[this.#dice.weighted(this.#profile.weights)]();
-    if (next.method === 'txn' && this.#profile.omitsDeletedPuts && hasDeletedPut(next.request)) return this.next(last);
     if (this.#dice.chance(0.03)) this.#contended = [];
     if (next.method === 'leaseRevoke') this.#contended = this.#history.keysOfLease(next.request.ID, this.revision);
     if (next.method === 'deleteRange' && next.request.rangeEnd.length > 0)
@@ -124,8 +121,7 @@ export class Generator {
 
   watch(): WatchCreateRequest {
     const dice = this.#dice;
-    const drawn = dice.chance(0.5) ? this.#someRevision() : 0;
-    const startRevision = this.#profile.omitsNegativeStarts === true ? Math.max(0, drawn) : drawn;
+    const startRevision = dice.chance(0.5) ? this.#someRevision() : 0;
     // Watches with the same range and options share their events.
     if (this.#recentWatch && dice.chance(0.4)) return { ...this.#recentWatch, startRevision };
     // Other clients often watch the same keys with other options.
@@ -296,7 +292,7 @@ export class Generator {
       });
     const puts = this.#keys.slice(at, at + count).map(put);
     // The lease has often just been granted again. A missing one in the branch that does not run must not matter.
-    const unused = lease !== 0n && at % 2 === 0 && !this.#profile.omitsUnusedLeases ? puts[0]?.requestPut : undefined;
+    const unused = lease !== 0n && at % 2 === 0 ? puts[0]?.requestPut : undefined;
     return txn(puts, [], unused ? [operation({ requestPut: { ...unused, lease: NEVER_GRANTED } })] : []);
   }
 
@@ -324,7 +320,6 @@ export class Generator {
 
   #txn(depth: number, mayWrite: boolean): TxnRequest {
     const dice = this.#dice;
-    if (depth === 0) this.#txnLease = 0n;
     const branch = (): RequestOp[] => {
       const ops = times(dice.scale(0, depth === 0 ? 8 : 3), () => this.#operation(depth, mayWrite));
       return ops.length < 2 || dice.chance(0.05) ? ops : withoutConflicts(ops);
@@ -346,15 +341,7 @@ export class Generator {
         : { requestPut: this.#put(near()) };
     const read = (): Partial<RequestOp> => ({ requestRange: { ...this.#range(true), ...bounds() } });
     const ops = [deletion, write, write, read, deletion, write, read, deletion, read].filter(() => dice.chance(0.6));
-    this.#txnLease = 0n;
-    return txn(withoutConflicts(ops.map((op) => operation({ requestTxn: txn([this.#withTxnLease(op())]).request }))));
-  }
-
-  #withTxnLease({ requestPut: put, ...op }: Partial<RequestOp>): RequestOp {
-    if (put === undefined) return operation(op);
-    this.#txnLease ||= put.lease;
-    const lease = put.lease !== 0n && this.#profile.omitsUnusedLeases ? this.#txnLease : put.lease;
-    return operation({ requestPut: { ...put, lease } });
+    return txn(withoutConflicts(ops.map((op) => operation({ requestTxn: txn([operation(op())]).request }))));
   }
 
   #operation(depth: number, mayWrite: boolean): RequestOp {
@@ -363,7 +350,7 @@ export class Generator {
     if (!mayWrite || dice.chance(0.35)) return operation({ requestRange: this.#range(this.uses('rangeInTxn')) });
     if (dice.chance(0.3)) return operation({ requestDeleteRange: this.#delete(this.uses('rangeInTxn')) });
     if (this.#profile.weights.add > 0 && dice.chance(0.1)) return operation({ requestAdd: this.#add() });
-    return this.#withTxnLease({ requestPut: this.#put(this.#key()) });
+    return operation({ requestPut: this.#put(this.#key()) });
   }
 
   /** A request that is invalid, or at the edge of being so. */

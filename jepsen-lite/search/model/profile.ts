@@ -112,14 +112,6 @@ export interface Profile {
   readonly leases: number;
   readonly watchStreams: number;
   readonly watchesPerStream: number;
-  /** Watch streams send no progress requests. */
-  readonly omitsProgressRequests?: boolean;
-  /** A transaction names at most one lease, so no other can be missing in a branch that does not run. */
-  readonly omitsUnusedLeases?: boolean;
-  /** No transaction has a put in a range that it deletes. */
-  readonly omitsDeletedPuts?: boolean;
-  /** No watch starts at a negative revision. */
-  readonly omitsNegativeStarts?: boolean;
   /** The probability that a request is followed by an action on a watch stream. */
   readonly watchActionChance: number;
   readonly weights: Readonly<Record<RequestKind, number>>;

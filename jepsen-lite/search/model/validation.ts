@@ -57,12 +57,6 @@ export function withoutConflicts(ops: readonly RequestOp[]): RequestOp[] {
   });
 }
 
-/** Whether a key is put and deleted in one of the two branches. */
-export const hasDeletedPut = ({ success, failure }: TxnRequest): boolean =>
-  [success.flatMap(writesOf), failure.flatMap(writesOf)].some((writes) =>
-    writes.some((put) => put.isPut && writes.some(({ isPut, span }) => !isPut && contains(span, put.span[0]))),
-  );
-
 /** Every reason for which the operation is invalid. The server may report any of them. */
 export function violations(op: RequestOp, opsMax = TXN_OPS_MAX, found: Refusal[] = []): Refusal[] {
   const { requestRange: range, requestPut: put, requestAdd: add } = op;

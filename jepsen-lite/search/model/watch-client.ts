@@ -16,7 +16,6 @@ export interface WatchClientParts {
   readonly generator: Generator;
   readonly history: History;
   readonly watchesMax: number;
-  readonly omitsProgressRequests?: boolean | undefined;
   /** Advances the counter of `Timing`. */
   readonly tick: () => number;
   readonly trace?: ((line: string) => void) | undefined;
@@ -43,9 +42,9 @@ export class WatchClient implements WatchListener {
   }
 
   act(): void {
-    const { dice, generator, watchesMax, omitsProgressRequests } = this.#parts;
+    const { dice, generator, watchesMax } = this.#parts;
     if (dice.chance(0.02)) this.close();
-    else if (dice.chance(0.2) && !omitsProgressRequests) this.#send({ progressRequest: {} });
+    else if (dice.chance(0.2)) this.#send({ progressRequest: {} });
     else if (this.#ids.size + this.#creating >= watchesMax)
       this.#send({ cancelRequest: { watchId: dice.pick([...this.#ids, dice.below(8)]) } });
     else {

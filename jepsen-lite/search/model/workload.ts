@@ -268,13 +268,12 @@ export class Workload {
   #useStream(slot: number): void {
     let stream = this.#streams[slot];
     if (!stream?.isOpen) {
-      const { watchesPerStream: watchesMax, omitsProgressRequests } = this.#options.profile;
+      const { watchesPerStream: watchesMax } = this.#options.profile;
       stream = new WatchClient({
         ...this.#options,
         generator: this.#generator,
         history: this.history,
         watchesMax,
-        omitsProgressRequests,
         tick: () => ++this.#ticks,
       });
       this.#streams[slot] = stream;

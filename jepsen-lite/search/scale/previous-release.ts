@@ -6,7 +6,6 @@ import { ConfigError, RemovedError } from '../../../src/errors.js';
 import { limits } from '../../../src/limits.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import type { simListener } from '../../sim/listener.js';
-import type { Profile } from '../model/profile.js';
 
 export interface PreviousRelease {
   readonly name: string;
@@ -14,50 +13,32 @@ export interface PreviousRelease {
   /** The values of its `PeerMethod` and `CommandKind`. */
   readonly methods: ReadonlySet<number>;
   readonly commands: ReadonlySet<number>;
-  /** Omits the requests that its code gets wrong by itself; the changelog of the next release lists the fixes. */
-  withoutKnownBugs(profile: Profile): Profile;
   /** Undefined without a build of the release. */
   readonly startNode?: SimCluster['startNode'];
 }
 
 const span = (first: number, last: number): number[] => Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
-const V0_2: PreviousRelease = {
-  name: '0.2.0',
-  clusterVersion: 7,
+const V0_6: PreviousRelease = {
+  name: '0.6.0',
+  clusterVersion: 10,
   methods: new Set(
-    [span(1, 12), span(20, 26), span(30, 33), span(40, 45), span(60, 72), 75, span(85, 88), span(91, 97), 107].flat(),
+    [
+      span(1, 12),
+      span(20, 26),
+      span(30, 33),
+      span(40, 46),
+      span(60, 75),
+      78,
+      span(85, 88),
+      span(91, 97),
+      [108, 115, 117, 118, 122, 123, 130, 131],
+    ].flat(),
   ),
-  commands: new Set([span(1, 15), span(20, 36), span(40, 44), span(50, 53), span(55, 57)].flat()),
-  withoutKnownBugs: (profile) => ({
-    ...profile,
-    omitsProgressRequests: true,
-    omitsNegativeStarts: true,
-    omitsUnusedLeases: true,
-    omitsDeletedPuts: true,
-    chances: { ...profile.chances, filter: 0, past: 0 },
-  }),
+  commands: new Set([span(1, 15), span(20, 36), span(40, 46), span(50, 53), span(55, 60)].flat()),
 };
 
-const V0_3: PreviousRelease = {
-  name: '0.3.0',
-  clusterVersion: 8,
-  methods: new Set([...V0_2.methods, 46, 73, 74, 78, 108]),
-  commands: new Set([...V0_2.commands, 45, 46]),
-  withoutKnownBugs: (profile) => ({ ...profile, omitsUnusedLeases: true, omitsDeletedPuts: true }),
-};
-
-const V0_4: PreviousRelease = {
-  name: '0.4.0',
-  clusterVersion: 9,
-  methods: new Set([...V0_3.methods, 115, 117, 118, 122, 130, 131].filter((method) => method !== 107)),
-  commands: new Set([...V0_3.commands, 58, 59, 60]),
-  withoutKnownBugs: (profile) => ({ ...profile, omitsDeletedPuts: true }),
-};
-
-const V0_5: PreviousRelease = { ...V0_4, name: '0.5.0', withoutKnownBugs: (profile) => profile };
-
-const RELEASES = [V0_2, V0_3, V0_4, V0_5];
+const RELEASES = [V0_6];
 
 /** The simulator tells by an error's class why a member has stopped, and each release has its own classes. */
 function adopt<T extends Error | undefined>(error: T): T {
@@ -72,7 +53,7 @@ function adopt<T extends Error | undefined>(error: T): T {
 export async function loadPreviousRelease(seed: number): Promise<PreviousRelease> {
   const folders = (process.env['HEXKEEP_PREVIOUS_RELEASE'] ?? '').split(delimiter);
   const folder = folders[seed % folders.length];
-  if (!folder) return V0_2;
+  if (!folder) return V0_6;
   const load = <T>(file: string): Promise<T> => import(pathToFileURL(resolve(folder, 'dist', file)).href);
   const { VERSION: version } = await load<{ VERSION: string }>('src/version.js');
   const release = RELEASES.find(({ name }) => name === version);

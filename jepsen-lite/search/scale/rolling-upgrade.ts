@@ -32,7 +32,6 @@ export class RollingUpgrade {
     const { startNode } = cluster;
     cluster.startNode = async (config, runtime, deps) => {
       const start = (this.#previous.has(config.name) && release.startNode) || startNode;
-      cluster.checks.hasRunEarlierRelease ||= start !== startNode;
       const node = await start(config, runtime, deps);
       this.#checkEntries(config.name, node);
       return node;

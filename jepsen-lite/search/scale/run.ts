@@ -23,10 +23,9 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
   const { plan, aimedMs, resizesMs, isLarge, recoversFrom } = scenario;
   const { upgradeAtMs } = plan;
   const previous = upgradeAtMs === undefined ? undefined : await loadPreviousRelease(seed);
-  const drawn = isLarge
+  const profile = isLarge
     ? { ...drawScaleProfile(dice, 'space'), deletesFrom: 'a' }
     : drawScaleProfile(dice, scenario.growsFor);
-  const profile = previous?.startNode === undefined ? drawn : previous.withoutKnownBugs(drawn);
   let upgrade: RollingUpgrade | undefined;
   const prepare = (cluster: SimCluster): void => {
     cluster.network.slowness = scenario.networkSlowness;

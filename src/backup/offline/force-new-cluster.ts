@@ -7,7 +7,13 @@ import { FIRST_PARTITION, SYSTEM_GROUP } from '../../../proto/slots.js';
 import { SECRET_BYTES } from '../../auth/auth.js';
 import { randomBytes } from '../../auth/passwords.js';
 import type { NodeConfig } from '../../config.js';
-import { formatOf, type Identity, writeIdentity } from '../../data-directory/member-identity.js';
+import {
+  formatOf,
+  hasOldVersion,
+  type Identity,
+  withOldestVersion,
+  writeIdentity,
+} from '../../data-directory/member-identity.js';
 import { ConfigError, invariant } from '../../errors.js';
 import { REVISION_MARGIN } from '../../multiraft/clock-revision.js';
 import { giveUp } from '../../multiraft/replica/reconcile.js';
@@ -84,8 +90,9 @@ class Forcing {
     for (const { group } of replicas) this.#staged.set(group, await this.#stores.state.openGroup(STAGING + group));
     if (this.#identity.forcing === undefined) await this.#begin(replicas);
     if (this.#identity.forcing === 'done') return this.#identity;
-    // Applying the logs converts the states. The run may have been begun by release 0.1.0. [compat:data]
-    if (this.#identity.oldFormat !== undefined) await this.#record({ oldFormat: undefined, hasOldRecords: true });
+    // The new incarnation has no other member to wait for. Applying the logs converts the states. [compat:data]
+    if (hasOldVersion(this.#identity))
+      await this.#record({ ...withOldestVersion(this.#identity), hasOldRecords: true });
     if (this.#identity.forcing === 'applying') await this.#apply(replicas);
     if (this.#identity.forcing === 'installing') {
       for (const replica of replicas) await this.#install(replica);

@@ -2,6 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
+import { OLDEST_CLUSTER_VERSION } from '../../features.js';
 import { message } from '../../raft/message.js';
 import { MessageType, type NodeId } from '../../raft/raft-types.js';
 import { Admission } from './admission.js';
@@ -85,7 +86,7 @@ function recordOf(self: NodeId, data: Data): Lineage | undefined {
   if (data.directories === undefined) return undefined;
   const idOf = (name: string): NodeId => ({ self, peer: 3n - self })[name] ?? BigInt(name);
   const directories = new Map(Object.entries(data.directories).map(([name, id]) => [idOf(name), id]));
-  const { incarnation = 0n, legacy = false, clusterVersion = versionWith(incarnation) } = data;
+  const { incarnation = 0n, legacy = false, clusterVersion = versionWith(incarnation, OLDEST_CLUSTER_VERSION) } = data;
   const lineage = { incarnation, clusterVersion, formerIncarnation: 0n, legacy, directories };
   return data.isDowngraded === true ? downgraded(lineage) : lineage;
 }
@@ -165,10 +166,27 @@ describe.each([1n, 2n])('member %i and its peer', (id) => {
     expect(b.logError).not.toHaveBeenCalled();
   });
 
-  it('exchange nothing if one has no version, and the upgrade of the other from 0.1.0 is unfinished', async () => {
-    const { world, a, b } = pair(FROM_EARLIER_RELEASE, { ...UPGRADED, clusterVersion: 5 }, id);
+  it.each([
+    ['an empty founder', EMPTY],
+    ['a founder that crashed before it learned the incarnation', { directories: { self: 10n, 3: 30n } }],
+  ])('exchange nothing, and %s stops, if the other runs at an old version', async (_, ofA) => {
+    const { world, a, b } = pair(ofA, { ...FOUNDED, clusterVersion: OLDEST_CLUSTER_VERSION - 1 }, id);
     await world.advance(2_000);
-    expect([a.received, b.received, a.stopped, a.admission.lineage.incarnation]).toEqual([0, 0, undefined, 0n]);
+    expect([a.received, b.received, a.admission.lineage.incarnation, b.admission.lineage.clusterVersion]).toEqual([
+      0,
+      0,
+      0n,
+      OLDEST_CLUSTER_VERSION - 1,
+    ]);
+    expect(a.stopped).toContain('this release needs cluster version');
+  });
+
+  it('stop, and record the true version, if they apply one that is too old', async () => {
+    const { world, a } = pair(EMPTY, EMPTY, id);
+    a.admission.applied(9n, OLDEST_CLUSTER_VERSION - 1);
+    await world.advance(1);
+    expect(a.admission.lineage.clusterVersion).toBe(OLDEST_CLUSTER_VERSION - 1);
+    expect(a.stopped).toContain('this release needs cluster version');
   });
 
   it('process no message before the data directory ID of the other is on disk', async () => {
@@ -187,8 +205,8 @@ describe.each([1n, 2n])('member %i and its peer', (id) => {
   it('close an open stream when they learn that they come from different cluster bootstraps', async () => {
     const { world, a, b } = pair(FROM_EARLIER_RELEASE, FROM_EARLIER_RELEASE, id);
     await world.advance(1_000);
-    a.admission.applied(8n, 7);
-    b.admission.applied(9n, 7);
+    a.admission.applied(8n, OLDEST_CLUSTER_VERSION);
+    b.admission.applied(9n, OLDEST_CLUSTER_VERSION);
     a.send();
     b.send();
     await world.advance(2_000);

@@ -4,6 +4,7 @@
 
 import type { MemberAnswer, PeerLineage, PeerLineageInit } from '../../../proto/gen/peer.js';
 import { ConfigError, invariant, RemovedError } from '../../errors.js';
+import { OLDEST_CLUSTER_VERSION } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
@@ -17,7 +18,7 @@ import {
   merged,
   versionWith,
 } from './lineage.js';
-import { knowsOldVersion, refuseOldCluster, UPGRADE_ROUTES } from './old-peers.js';
+import { oldClusterError, refuseOldCluster, runsAtOldVersion, UPGRADE_ROUTES } from './old-peers.js';
 import type { PlaceCheck } from './place-check.js';
 
 /** What admission needs to know about the member's replicas. */
@@ -38,6 +39,8 @@ export interface AdmissionOptions {
   readonly dataDir: string;
   /** The stored record of which bootstrap of the cluster the data comes from; undefined if none was recorded yet. */
   readonly recorded: Lineage | undefined;
+  /** Whether the data directory has a supported version already. The cluster is then raised to it if necessary. */
+  readonly hasSupportedFormat?: boolean;
   readonly replicas: Replicas;
   readonly runtime: Pick<Runtime, 'clock' | 'logger' | 'random'>;
   /** Asks the other members what they know about this one. */
@@ -109,6 +112,7 @@ export class Admission {
   readonly #listeners: (() => void)[] = [];
   readonly #startedMs: number;
   #isStopping = false;
+  #isCheckingVersion = false;
   #loggedMs = Number.NEGATIVE_INFINITY;
   #closed = false;
 
@@ -157,6 +161,7 @@ export class Admission {
   /** Call before the member connects to any peer. Rejects with ConfigError or RemovedError if it must not start. */
   async prepare(): Promise<void> {
     if (this.#isUndecided) await this.#queryPeers();
+    else if (this.#lacksVersion) await this.#refuseOldCluster();
     await this.#options.beforeStart?.();
     if (this.#saved !== this.#lineage) this.#saving ??= this.#save();
     if ((await this.#saving) === false && this.#saveError !== undefined) throw this.#saveError;
@@ -175,6 +180,7 @@ export class Admission {
       memberId: self,
       incarnationId: incarnation,
       clusterVersion,
+      oldestClusterVersion: OLDEST_CLUSTER_VERSION,
       legacy,
       directories: [...directories].map(([memberId, directoryId]) => ({ memberId, directoryId })),
       downgrade: formerIncarnation === 0n ? undefined : { incarnationId: formerIncarnation },
@@ -197,6 +203,10 @@ export class Admission {
    */
   examine(peer: PeerLineage): string | undefined {
     if (this.fits(peer)) return this.place?.examine(peer);
+    if (this.#isTooOld(peer)) {
+      this.#checkVersionAgain();
+      return this.#conflictWith(peer);
+    }
     if (this.#mustStop(peer)) this.#stop(peer);
     else if (this.#mayAdoptLineage) this.#adoptLineage(lineageOf(peer));
     const conflict = this.#conflictWith(peer);
@@ -227,9 +237,14 @@ export class Admission {
     this.#change(merged(this.#lineage, lineageOf(peer)));
   }
 
-  /** Records the incarnation, the random ID of this bootstrap, and the cluster version that the system group has applied. */
+  /**
+   * Records the incarnation, the random ID of this bootstrap, and the cluster version that the system group has applied. A new
+   * member stops if the other founders have chosen a version that is too old. Its next start treats it as a member with old data.
+   */
   applied(incarnation: bigint, appliedVersion: number): void {
-    const clusterVersion = versionWith(incarnation, appliedVersion);
+    const { hasSupportedFormat, fail } = this.#options;
+    const required = hasSupportedFormat === true ? OLDEST_CLUSTER_VERSION : 0;
+    const clusterVersion = versionWith(incarnation, Math.max(appliedVersion, required));
     const known = this.#lineage.incarnation;
     if (incarnation === 0n || (known === incarnation && clusterVersion <= this.#lineage.clusterVersion)) return;
     invariant(
@@ -237,15 +252,39 @@ export class Admission {
       `the cluster's incarnation ID is ${hex(incarnation)} in the state, but ${hex(known)} in identity.json`,
     );
     this.#change({ ...this.#lineage, incarnation, clusterVersion, formerIncarnation: 0n });
+    if (clusterVersion < OLDEST_CLUSTER_VERSION) void this.#saving?.then(() => fail(oldClusterError(clusterVersion)));
+  }
+
+  /** Whether nothing has shown yet that this member's cluster has a supported version. */
+  get #lacksVersion(): boolean {
+    return this.#lineage.clusterVersion < OLDEST_CLUSTER_VERSION && this.#options.hasSupportedFormat !== true;
+  }
+
+  /** A member that knows a supported version admits a peer with a lower one, which merely lags. */
+  #isTooOld(peer: PeerLineage): boolean {
+    return this.#lineage.clusterVersion < OLDEST_CLUSTER_VERSION && runsAtOldVersion(peer);
+  }
+
+  async #refuseOldCluster(): Promise<void> {
+    const reports = await this.#options.ask();
+    if (this.#lacksVersion) refuseOldCluster(reports);
+  }
+
+  /** Stops a new member whose peers were down at its start, and have returned at an old version. */
+  #checkVersionAgain(): void {
+    if (!this.#lacksVersion || this.#isCheckingVersion) return;
+    this.#isCheckingVersion = true;
+    this.#refuseOldCluster().then(() => {
+      this.#isCheckingVersion = false;
+    }, this.#options.fail);
   }
 
   #conflictWith(peer: PeerLineage): string | undefined {
     const { self, replicas } = this.#options;
     const own = this.#lineage;
     const { memberId } = peer;
-    // Otherwise this member would raise the version of a cluster that may still have members of release 0.1.0.
-    if (own.incarnation === 0n && knowsOldVersion(peer))
-      return `member ${hex(self)} cannot join member ${hex(memberId)}, whose upgrade from release 0.1.0 is not finished. ${UPGRADE_ROUTES}`;
+    if (this.#isTooOld(peer))
+      return `member ${hex(self)} needs cluster version ${OLDEST_CLUSTER_VERSION}, which member ${hex(memberId)} has not reached. ${UPGRADE_ROUTES}`;
     const theirs = lineageOf(peer);
     const isEmptied = peer.blank && !own.directories.has(memberId) && replicas.hasPublished(memberId);
     if (isEmptied) return alreadyBootstrapped(memberId);

@@ -81,7 +81,7 @@ export class Handshakes {
     };
   }
 
-  /** An invitation is a query, because releases before 0.3.0 would take a Hello for a restart. [compat:peer] */
+  /** With `toMemberId`, the query invites that member to send its Hello. Release 0.6.0 knows no other invitation. */
   query(toMemberId: NodeId = 0n): MemberQueryInit {
     const { clusterId, self, login } = this;
     return { clusterId, memberId: self, knowsGrowing: true, toMemberId, loginRevision: login.revision };

@@ -2,7 +2,7 @@
 // it. See docs/design/membership.md.
 
 import type { PeerLineage } from '../../../proto/gen/peer.js';
-import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../../features.js';
+import { INCARNATION_VERSION, NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeId } from '../../raft/raft-types.js';
 
 export interface Lineage {
@@ -13,7 +13,7 @@ export interface Lineage {
   readonly incarnation: bigint;
   /**
    * The highest cluster version that this member knows to be committed, or to which the cluster must be raised. Invariant:
-   * it is 0 without an incarnation, and at least OLDEST_CLUSTER_VERSION with one.
+   * it is 0 without an incarnation. A peer that is admitted takes it over, and then proposes it if the state lacks it.
    */
   readonly clusterVersion: number;
   /** The bootstrap ID that the data had before a downgrade to an earlier release; 0 if none. */
@@ -39,9 +39,9 @@ export const EARLIER_RELEASE: Lineage = {
   directories: new Map(),
 };
 
-/** The version of a lineage with this incarnation. A cluster of a lower version is raised before it serves. */
+/** The version of a lineage with this incarnation. Release 0.1.0 recorded none. [compat:data] */
 export const versionWith = (incarnation: bigint, recorded = 0): number =>
-  incarnation === 0n ? 0 : Math.max(recorded, OLDEST_CLUSTER_VERSION);
+  incarnation === 0n ? 0 : Math.max(recorded, INCARNATION_VERSION);
 
 export const lineageOf = (peer: PeerLineage): Lineage => ({
   incarnation: peer.incarnationId,

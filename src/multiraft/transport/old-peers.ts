@@ -1,31 +1,45 @@
-// Judges, from the responses to a member query, whether a cluster still runs below the oldest version that this release
-// supports (docs/design/membership.md).
+// Judges, from what its members report, whether a cluster still runs below the oldest version that this release supports
+// (docs/design/membership.md).
 
 import type { MemberAnswer, PeerLineage } from '../../../proto/gen/peer.js';
 import { ConfigError } from '../../errors.js';
 import { OLDEST_CLUSTER_VERSION } from '../../features.js';
 
 export const UPGRADE_ROUTES =
-  'Either upgrade the members to 0.3.0 one at a time and run "kvctl upgrade finish" before you install this release, or stop all members and then start them with this release';
+  'To upgrade without a stop, start this member with the release of the others, upgrade all members to 0.6.0 one at a time, run "kvctl upgrade finish", and then install this release. Or save a snapshot, stop all members, and then start them with this release; only that snapshot leads back';
 
-/** Whether the responder shows that its cluster can no longer return to a release before 0.2.0. */
-export const hasLeftOldVersion = ({ dataFormat, lineage }: MemberAnswer): boolean =>
-  (lineage?.clusterVersion ?? 0) >= OLDEST_CLUSTER_VERSION ||
-  // A new directory has the format too, although its member knows nothing of the cluster yet.
-  (dataFormat >= OLDEST_CLUSTER_VERSION && lineage?.blank !== true);
-
-/** Whether the sender has committed a version that this release does not support. */
-export const knowsOldVersion = ({ incarnationId, clusterVersion }: PeerLineage): boolean =>
-  incarnationId !== 0n && clusterVersion < OLDEST_CLUSTER_VERSION;
-
-/** A founder of a new cluster has no version yet either, but it has a lineage that is not legacy. */
-const runsAtOldVersion = ({ clusterId, dataFormat, lineage }: MemberAnswer): boolean =>
-  clusterId !== 0n && dataFormat === 0 && (lineage === undefined || lineage.legacy || knowsOldVersion(lineage));
-
-/** Throws ConfigError if a responder runs at an old version, unless another shows that the cluster has left it behind. */
-export function refuseOldCluster(responses: readonly MemberAnswer[]): void {
-  if (responses.some(hasLeftOldVersion) || !responses.some(runsAtOldVersion)) return;
-  throw new ConfigError(
-    `this release cannot join the running members, which have release 0.1.0 or earlier, or have not finished their upgrade from it. No data was changed, so their release can be started here again. ${UPGRADE_ROUTES}`,
+/** `clusterVersion` is 0 if the members report none. */
+export function oldClusterError(clusterVersion: number): ConfigError {
+  const found = clusterVersion > 0 ? `version ${clusterVersion}` : 'an older version';
+  return new ConfigError(
+    `this release needs cluster version ${OLDEST_CLUSTER_VERSION}, but the running members are at ${found}: they have a release before 0.6.0, or their upgrade to 0.6.0 is not finished. No data was changed. ${UPGRADE_ROUTES}`,
   );
+}
+
+/** Whether the sender's release, like this one, never runs at an old version. */
+export const refusesOldVersions = (sender: PeerLineage | undefined): boolean =>
+  (sender?.oldestClusterVersion ?? 0) >= OLDEST_CLUSTER_VERSION;
+
+/** Whether the responder shows that its cluster has a supported version, or is being raised to one. */
+export const hasLeftOldVersion = ({ dataFormat, lineage }: MemberAnswer): boolean =>
+  Math.max(dataFormat, lineage?.clusterVersion ?? 0) >= OLDEST_CLUSTER_VERSION;
+
+/**
+ * Whether the sender takes part in a cluster whose version is too old. A founder of a new cluster has no version yet either,
+ * but it has a lineage that is not legacy.
+ */
+export function runsAtOldVersion(sender: PeerLineage | undefined): boolean {
+  if (sender === undefined) return true;
+  if (sender.incarnationId !== 0n) return sender.clusterVersion < OLDEST_CLUSTER_VERSION;
+  return sender.legacy && !refusesOldVersions(sender);
+}
+
+/**
+ * Throws ConfigError if a responder is old, unless another shows that the cluster has left the old version behind. The old
+ * responder then merely lags, or is refused by the others.
+ */
+export function refuseOldCluster(responses: readonly MemberAnswer[], isOld = runsAtOldVersion): void {
+  const old = responses.filter(({ lineage }) => isOld(lineage));
+  if (old.length === 0 || responses.some(hasLeftOldVersion)) return;
+  throw oldClusterError(Math.max(...old.map(({ lineage }) => lineage?.clusterVersion ?? 0)));
 }

@@ -1,13 +1,20 @@
-// Brings the data of releases before 0.4.0 into the only layout that a node serves, before the node opens it
-// (docs/design/membership.md). Every step can be repeated, so any start completes an interrupted conversion.
+// Brings the data of a cluster version that is too old to the version and the only layout that a node serves, before the node
+// opens it (docs/design/membership.md). Every step can be repeated, so any start completes an interrupted conversion.
 
 import { systemGroupOf } from '../../backup/offline/stopped-replica.js';
 import { bytesText } from '../../bytes.js';
 import type { NodeConfig } from '../../config.js';
 import type { DiskSpace } from '../../data-directory/data-directory.js';
-import { formatOf, type Identity, writeIdentity } from '../../data-directory/member-identity.js';
+import {
+  formatOf,
+  hasOldVersion,
+  type Identity,
+  withOldestVersion,
+  writeIdentity,
+} from '../../data-directory/member-identity.js';
 import { UPGRADING } from '../../errors/waiting-reasons.js';
 import { ConfigError } from '../../errors.js';
+import { OLDEST_CLUSTER_VERSION } from '../../features.js';
 import { limits } from '../../limits.js';
 import {
   convertToSegments,
@@ -24,7 +31,7 @@ import type { ListenerDeps } from '../../server/server.js';
 import { openStateStore, type StateStore } from '../../storage/shared-state.js';
 import type { GroupState, StateGeneration } from '../../storage/storage-types.js';
 import { whileServingProbes } from '../waiting-listeners.js';
-import { awaitQuorum, whileAnsweringPeers } from './upgrade-quorum.js';
+import { afterQuorum, refuseOldMembers } from './upgrade-quorum.js';
 
 export interface OldDataOptions extends Pick<ListenerDeps, 'createFront'> {
   readonly config: NodeConfig;
@@ -33,7 +40,7 @@ export interface OldDataOptions extends Pick<ListenerDeps, 'createFront'> {
   readonly signal?: AbortSignal;
 }
 
-/** A cluster reaches this version only after every member has run release 0.4.0, which converts and counts at its start. */
+/** A directory gets this format only from release 0.4.0 or later, which converts and counts at its start. */
 const CHECKED_FORMAT = 9;
 /** With this first index of its log, a state removes none of its other generations. */
 const UNKNOWN_LOG = Number.POSITIVE_INFINITY;
@@ -46,10 +53,9 @@ export const mayBeMiscounted = (identity: Identity): boolean => formatOf(identit
  * ConfigError, with CorruptionError, or with the reason of `signal`.
  */
 export async function convertOldData(identity: Identity, options: OldDataOptions): Promise<Identity> {
-  const { lineage, oldFormat, hasOldRecords } = identity;
-  const isUnchecked = lineage !== undefined && mayBeMiscounted(identity);
-  if (oldFormat === undefined && hasOldRecords !== true && !isUnchecked) return identity;
+  if (!hasOldVersion(identity) && identity.hasOldRecords !== true) return identity;
   const { config, runtime, createFront } = options;
+  if (hasOldVersion(identity)) await refuseOldMembers(identity, options);
   const store = await openStateStore(runtime, `${config.dataDir}/member/state`);
   try {
     // Even if nothing needs converting, counting the keys of a large member can outlast a liveness probe.
@@ -81,15 +87,18 @@ class OldData {
 
   async convert(): Promise<Identity> {
     const system = await this.#examine();
-    const { oldFormat, hasOldRecords } = this.#identity;
-    const hasWork = this.#withRecords.length + this.#miscounted.length > 0;
-    if (oldFormat === undefined && hasOldRecords !== true && !hasWork) return this.#identity;
-    await whileAnsweringPeers(
-      this.#options,
+    const isOld = hasOldVersion(this.#identity);
+    // An interrupted conversion may hold the space that it needs.
+    if (isOld && this.#identity.hasOldRecords !== true)
+      for (const partition of this.#withRecords) if (!hasSegments(partition.disk)) await this.#requireSpace(partition);
+    // Nothing has been changed up to the quorum, so the release that wrote the directory can still start on it.
+    await afterQuorum(
       () => this.#identity,
+      system,
+      this.#options,
       async () => {
-        if (oldFormat !== undefined) await this.#awaitUpgrade(system);
-        await this.#convertAll();
+        if (isOld) await this.#raise();
+        if (this.#identity.hasOldRecords === true) await this.#convertAll();
       },
     );
     return this.#identity;
@@ -98,28 +107,29 @@ class OldData {
   /** Finds the partitions that need work, and returns the state of the system group. */
   async #examine(): Promise<GroupState> {
     const states: GroupState[] = [];
+    const mustCount = mayBeMiscounted(this.#identity) || this.#identity.hasOldRecords === true;
     for (let group = systemGroupOf(this.#identity); group <= this.#identity.partitions; group++) {
       const state = await this.#store.openGroup(group, UNKNOWN_LOG);
       const disk = state.hold();
       states.push(state);
       if (await hasRecords(disk)) this.#withRecords.push({ state, disk });
-      if (hasSegments(disk) && (await uncountedKeys(disk)) > 0) this.#miscounted.push({ state, disk });
+      if (mustCount && hasSegments(disk) && (await uncountedKeys(disk)) > 0) this.#miscounted.push({ state, disk });
     }
     return states[0] as GroupState;
   }
 
-  /** Changes nothing, so that the release that wrote the directory can still start on it. */
-  async #awaitUpgrade(system: GroupState): Promise<void> {
-    for (const partition of this.#withRecords) await this.#requireSpace(partition);
-    await awaitQuorum(this.#identity, system, this.#options);
+  /** The mark of the remaining work is written with the format, which would otherwise hide that work from the next start. */
+  async #raise(): Promise<void> {
+    const fields = { from: formatOf(this.#identity), to: OLDEST_CLUSTER_VERSION };
+    const hasWork = this.#withRecords.length + this.#miscounted.length > 0;
+    await this.#record({ ...withOldestVersion(this.#identity), ...(hasWork && { hasOldRecords: true }) });
+    this.#options.runtime.logger.warn(fields, 'raised the data format; releases before 0.6.0 no longer open this data');
   }
 
   async #convertAll(): Promise<void> {
     const { runtime, signal } = this.#options;
     const { logger, clock } = runtime;
     const startMs = clock.monotonicMs();
-    // From here on, releases before 0.2.0 refuse the directory.
-    await this.#record({ oldFormat: undefined, hasOldRecords: true });
     for (const partition of this.#withRecords) {
       const { state, disk } = partition;
       logger.info({ group: state.group, bytes: getCounters(disk).sizeBytes }, 'converting the data to segments');

@@ -1,20 +1,21 @@
-// Decides when a member may convert data of a release before 0.2.0, after which that release cannot start on it again
-// (docs/design/membership.md).
+// Decides when a member may raise data whose cluster version is too old for this release. Its former release cannot start on
+// that data afterwards, and the member raises every peer that admits it (docs/design/membership.md).
 //
-// Invariant: the first member converts only after it has seen a quorum of the voters with this release, and no member that
-// still runs at the old version. Silence proves nothing, because the old cluster may merely be unreachable.
+// Invariant: the first member raises its data only after one round of queries has found a quorum of the voters with this
+// release, and no member that runs another. Silence proves nothing, because the old cluster may merely be unreachable.
 
-import type { MemberAnswer } from '../../../proto/gen/peer.js';
+import type { MemberAnswer, MemberAnswerInit } from '../../../proto/gen/peer.js';
 import { addressOf, type NodeConfig } from '../../config.js';
-import { formatOf, type Identity } from '../../data-directory/member-identity.js';
+import { formatOf, hasOldVersion, type Identity, peerAddressesOf } from '../../data-directory/member-identity.js';
+import { OLDEST_CLUSTER_VERSION } from '../../features.js';
 import { Connection } from '../../multiraft/transport/connection.js';
 import { queryMember } from '../../multiraft/transport/member-query.js';
-import { hasLeftOldVersion, refuseOldCluster } from '../../multiraft/transport/old-peers.js';
+import { hasLeftOldVersion, refuseOldCluster, refusesOldVersions } from '../../multiraft/transport/old-peers.js';
 import { getConf } from '../../mvcc/format/state-records.js';
 import { MemberTable } from '../../mvcc/tables/member-table.js';
 import { firstConf } from '../../raft/conf-change.js';
 import { isQuorum } from '../../raft/quorum.js';
-import type { ConfState, NodeId } from '../../raft/raft-types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import type { Link, Listener, Runtime } from '../../runtime/ports.js';
 import { retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
@@ -26,19 +27,137 @@ interface QuorumOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Tells the other members the format of this directory while `work` runs, and takes no other part in the cluster. */
-export async function whileAnsweringPeers(
-  { config, runtime }: QuorumOptions,
+/**
+ * Rejects with ConfigError if a member that the identity file or the flags name runs at an old version. It needs no store, so
+ * it changes no file.
+ */
+export async function refuseOldMembers(identity: Identity, { config, runtime }: QuorumOptions): Promise<void> {
+  await queryPeers(addressesOf(identity, config), identity, runtime);
+}
+
+/**
+ * Runs `work` once the member may raise its data, or at once if it has been raised. Meanwhile the member responds to queries,
+ * and takes no other part in the cluster. Rejects with ConfigError, or with the reason of `signal`.
+ */
+export async function afterQuorum(
   identity: () => Identity,
+  system: GroupState,
+  options: QuorumOptions,
+  work: () => Promise<void>,
+): Promise<void> {
+  const voters = hasOldVersion(identity()) ? new Voters(identity(), system, options) : undefined;
+  // A member that its supervisor keeps restarting beside old members must not count towards the quorum of another, so it
+  // listens only after a round that has found none.
+  const isAllowed = (await voters?.allowRaise()) ?? true;
+  await whileResponding(identity, options, async () => {
+    if (!isAllowed) await voters?.waitForQuorum();
+    await work();
+  });
+}
+
+/** The members that a stopped member knows. */
+class Voters {
+  readonly #identity: Identity;
+  readonly #options: QuorumOptions;
+  readonly #isQuorum: (has: (id: NodeId) => boolean) => boolean;
+  readonly #peers: Map<NodeId, string[]>;
+  /** The state may have applied the version just before a crash, which the identity file has missed. */
+  readonly #isCommitted: boolean;
+  /** The members with this release in the latest round. */
+  #upgraded: ReadonlySet<NodeId | undefined> = new Set();
+
+  /**
+   * A change of the voters is on disk before it takes effect (M8), so the log is not needed. Until its first flush, a state
+   * has only the members of the identity file.
+   */
+  constructor(identity: Identity, system: GroupState, options: QuorumOptions) {
+    this.#identity = identity;
+    this.#options = options;
+    const table = new MemberTable();
+    table.load(system);
+    const peers = new Map(identity.members.map(({ memberId, peerUrls }) => [memberId, peerUrls.map(addressOf)]));
+    const stored = getConf(system);
+    const conf = stored.voters.length > 0 ? stored : firstConf([...peers.keys()]);
+    for (const [id, { peerURLs }] of table.members) if (peerURLs.length > 0) peers.set(id, peerURLs.map(addressOf));
+    for (const id of [identity.memberId, ...table.removed]) peers.delete(id);
+    this.#peers = peers;
+    this.#isQuorum = (has) => isQuorum(conf, has);
+    this.#isCommitted = table.clusterVersion >= OLDEST_CLUSTER_VERSION;
+  }
+
+  /** Makes one round of queries. Rejects with ConfigError if it finds an old member. */
+  async allowRaise(): Promise<boolean> {
+    if (this.#isCommitted) return true;
+    const { config, runtime, signal } = this.#options;
+    const addresses = [...addressesOf(this.#identity, config), ...[...this.#peers.values()].flat()];
+    const responses = await queryPeers(addresses, this.#identity, runtime);
+    signal?.throwIfAborted();
+    if (responses.some(hasLeftOldVersion)) return true;
+    this.#upgraded = new Set([this.#identity.memberId, ...responses.map(({ lineage }) => lineage?.memberId)]);
+    return this.#isQuorum((id) => this.#upgraded.has(id));
+  }
+
+  async waitForQuorum(): Promise<void> {
+    const { runtime, signal } = this.#options;
+    const missing = [...this.#peers].flatMap(([id, addresses]) => (this.#upgraded.has(id) ? [] : addresses));
+    runtime.logger.warn({ missing }, 'waiting for a quorum of members with this release before converting the data');
+    do await sleep(runtime.timers, retryPauses.unreachableMs, signal);
+    while (!(await this.allowRaise()));
+  }
+}
+
+/** The flags may name members that this member has missed. */
+const addressesOf = (identity: Identity, { initialCluster, name }: NodeConfig): string[] => [
+  ...peerAddressesOf(identity),
+  ...initialCluster.flatMap((member) => (member.name === name ? [] : member.peerUrls.map(addressOf))),
+];
+
+/**
+ * Resolves to the responses of the nodes that have data of this cluster, or none yet. Either one of them has left the old
+ * version, or all have this release. Otherwise it rejects with ConfigError.
+ */
+async function queryPeers(addresses: readonly string[], identity: Identity, runtime: Runtime): Promise<MemberAnswer[]> {
+  const { clusterId, memberId, lineage } = identity;
+  const own = lineage?.incarnation ?? 0n;
+  const isOfThisCluster = (response: MemberAnswer | undefined): response is MemberAnswer => {
+    if (response === undefined) return false;
+    // A member that has not started its node responds only to queries for its cluster, and without the cluster's ID.
+    // Releases 0.4.0 to 0.6.0 report just their format.
+    const isWaiting = response.isWaiting || response.dataFormat > 0;
+    if (response.clusterId !== clusterId && !isWaiting) return false;
+    const theirs = response.lineage?.incarnationId ?? 0n;
+    return own === 0n || theirs === 0n || own === theirs;
+  };
+  const queries = [...new Set(addresses)].map((address) => queryMember(runtime, address, { clusterId, memberId }));
+  const responses = (await Promise.all(queries)).filter(isOfThisCluster);
+  refuseOldCluster(responses, (sender) => !refusesOldVersions(sender));
+  return responses;
+}
+
+/**
+ * The response has no cluster ID, so it means nothing to other kinds of queries. It has no format before the raise, because
+ * releases 0.4.0 to 0.6.0 would count that towards their own quorum, and convert their data.
+ */
+function responseOf(identity: Identity): MemberAnswerInit {
+  const { memberId, lineage } = identity;
+  return {
+    refused: 'this member is converting its data; retry',
+    isWaiting: true,
+    dataFormat: hasOldVersion(identity) ? 0 : formatOf(identity),
+    lineage: { memberId, incarnationId: lineage?.incarnation, oldestClusterVersion: OLDEST_CLUSTER_VERSION },
+  };
+}
+
+async function whileResponding(
+  identity: () => Identity,
+  { config, runtime }: QuorumOptions,
   work: () => Promise<void>,
 ): Promise<void> {
   const connections = new Set<Connection>();
   const accept = (link: Link): void => {
     const connection = new Connection(link, runtime, connections);
     connection.onFrame = ({ query }) => {
-      // The response has no cluster ID, so it means nothing to other kinds of queries, or to releases before 0.4.0.
-      const answer = { refused: 'this member is converting its data; retry', dataFormat: formatOf(identity()) };
-      if (query?.clusterId === identity().clusterId) connection.send({ answer });
+      if (query?.clusterId === identity().clusterId) connection.send({ answer: responseOf(identity()) });
       connection.close('this member is converting its data');
     };
     connection.start();
@@ -51,56 +170,4 @@ export async function whileAnsweringPeers(
     for (const connection of [...connections]) connection.close('closed by this member');
     await Promise.all(listeners.map((listener) => listener.close()));
   }
-}
-
-/** Resolves when the member may convert its data. Rejects with ConfigError, or with the reason of `signal`. */
-export async function awaitQuorum(identity: Identity, system: GroupState, options: QuorumOptions): Promise<void> {
-  const { runtime, signal } = options;
-  const { conf, peers } = membersIn(system, identity);
-  for (let isFirst = true; ; isFirst = false) {
-    const responses = await queryPeers(peers, identity, runtime);
-    signal?.throwIfAborted();
-    const answers = [...responses.values()];
-    refuseOldCluster(answers);
-    const isUpgraded = (id: NodeId): boolean => id === identity.memberId || (responses.get(id)?.dataFormat ?? 0) > 0;
-    if (answers.some(hasLeftOldVersion) || isQuorum(conf, isUpgraded)) return;
-    if (isFirst) {
-      const missing = [...peers].flatMap(([id, addresses]) => (isUpgraded(id) ? [] : addresses));
-      runtime.logger.warn({ missing }, 'waiting for a quorum of members with this release before converting the data');
-    }
-    await sleep(runtime.timers, retryPauses.unreachableMs, signal);
-  }
-}
-
-/**
- * A change of the voters is on disk before it takes effect (M8), so the log is not needed. Until its first flush, a state
- * has only the members of the identity file.
- */
-function membersIn(system: GroupState, identity: Identity): { conf: ConfState; peers: Map<NodeId, string[]> } {
-  const table = new MemberTable();
-  table.load(system);
-  const peers = new Map(identity.members.map(({ memberId, peerUrls }) => [memberId, peerUrls.map(addressOf)]));
-  const stored = getConf(system);
-  const conf = stored.voters.length > 0 ? stored : firstConf([...peers.keys()]);
-  for (const [id, { peerURLs }] of table.members) if (peerURLs.length > 0) peers.set(id, peerURLs.map(addressOf));
-  for (const id of [identity.memberId, ...table.removed]) peers.delete(id);
-  return { conf, peers };
-}
-
-/** The responses of the peers that have data of this cluster, or none yet. */
-async function queryPeers(
-  peers: ReadonlyMap<NodeId, readonly string[]>,
-  { clusterId, memberId, lineage }: Identity,
-  runtime: Runtime,
-): Promise<Map<NodeId, MemberAnswer>> {
-  const responses = new Map<NodeId, MemberAnswer>();
-  const own = lineage?.incarnation ?? 0n;
-  const query = async (id: NodeId, address: string): Promise<void> => {
-    const response = await queryMember(runtime, address, { clusterId, memberId });
-    if (response === undefined || (response.clusterId !== clusterId && response.dataFormat === 0)) return;
-    const theirs = response.lineage?.incarnationId ?? 0n;
-    if (own === 0n || theirs === 0n || own === theirs) responses.set(id, response);
-  };
-  await Promise.all([...peers].flatMap(([id, addresses]) => addresses.map((address) => query(id, address))));
-  return responses;
 }

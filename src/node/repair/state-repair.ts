@@ -7,7 +7,14 @@
 import { systemGroupOf } from '../../backup/offline/stopped-replica.js';
 import type { NodeConfig } from '../../config.js';
 import { openCheckedDisk } from '../../data-directory/data-directory.js';
-import { readIdentity, writeFormat, writeIdentity } from '../../data-directory/member-identity.js';
+import {
+  FORMAT_WITH_SEGMENTS,
+  formatOf,
+  hasOldVersion,
+  readIdentity,
+  writeFormat,
+  writeIdentity,
+} from '../../data-directory/member-identity.js';
 import {
   type RepairRecord,
   repairRecordIn,
@@ -30,6 +37,7 @@ import { openLogStore } from '../../storage/shared-log.js';
 import { openStateStore, type StateStore } from '../../storage/shared-state.js';
 import { Stamps } from '../../storage/stamps.js';
 import type { GroupLog, GroupState } from '../../storage/storage-types.js';
+import { refuseOldMembers } from '../compat/upgrade-quorum.js';
 import { continues, type Offer, RepairClient } from './repair-client.js';
 
 export const REPAIR_BEGINS = 'the state of this member is damaged or has diverged; repairing it from peers';
@@ -146,6 +154,7 @@ export class StateRepair {
       throw new Error(repairObstacles.forcing);
     const client = new RepairClient(config, identity, runtime, this.#joinTokens);
     if (client.addresses.size === 0) throw new Error(repairObstacles.noPeer);
+    if (hasOldVersion(identity)) await refuseOldMembers(identity, { config, runtime });
 
     await writeFormat(dataDir, runtime);
     const logStore = await openLogStore(runtime, directory.log);
@@ -166,9 +175,9 @@ export class StateRepair {
       const states = await openStateStore(runtime, directory.state);
       try {
         for (const log of logs) await this.#copy(client, log, await states.openGroup(log.group), signal);
-        // Release 0.1.0 would see no keys in segments. A peer that has them has left that release behind. [compat:data]
-        if (identity.oldFormat !== undefined && (await hasAnySegments(states)))
-          await writeIdentity(config, runtime, { ...identity, oldFormat: undefined });
+        // Release 0.1.0 would see no keys in segments. The mark keeps the directory from passing for a new one. [compat:data]
+        if (formatOf(identity) < FORMAT_WITH_SEGMENTS && (await hasAnySegments(states)))
+          await writeIdentity(config, runtime, { ...identity, format: FORMAT_WITH_SEGMENTS, hasOldRecords: true });
       } finally {
         await states.close();
       }

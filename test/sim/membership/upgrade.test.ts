@@ -1,20 +1,23 @@
 // When the cluster version rises, and what that enables (docs/design/membership.md).
 
-import { expect, it } from 'vitest';
+import { beforeEach, expect, it, vi } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { UpgradeService } from '../../../proto/gen/upgrade.js';
 import { identityFileIn } from '../../../src/data-directory/member-identity.js';
-import {
-  awaitFeature,
-  type Feature,
-  isEnabled,
-  NEWEST_CLUSTER_VERSION as NEWEST,
-  OLDEST_CLUSTER_VERSION as OLDEST,
-} from '../../../src/features.js';
+import * as versions from '../../../src/features.js';
+import { awaitFeature, type Feature, isEnabled, OLDEST_CLUSTER_VERSION as OLDEST } from '../../../src/features.js';
 import type { NodeServices } from '../../../src/kv/node-services.js';
 
 const WAIT_MS = 20_000;
 const PERIOD_MS = 20_000;
+
+/** The members run a future release, which has one more version. */
+const NEWEST = versions.NEWEST_CLUSTER_VERSION + 1;
+
+beforeEach(() => {
+  const spy = vi.spyOn(versions, 'NEWEST_CLUSTER_VERSION', 'get').mockReturnValue(NEWEST);
+  return () => spy.mockRestore();
+});
 
 /** The only thing that a new feature needs: its row. */
 const invented: Feature = { since: NEWEST, name: 'time travel' };
@@ -125,8 +128,10 @@ it('an upgrade is not finished while a member is stopped, or runs an earlier rel
   await expect(scene.finish()).rejects.toThrow('member n3 is not connected: start it with this release, or remove it');
   await scene.start();
   for (const name of ['n1', 'n2'])
-    Object.assign(scene.services(name).peer(third) ?? {}, { release: '0.2.0', clusterVersion: 7 });
-  await expect(scene.finish()).rejects.toThrow('member n3 runs release 0.2.0, which supports cluster versions up to 7');
+    Object.assign(scene.services(name).peer(third) ?? {}, { release: '0.6.0', clusterVersion: 10 });
+  await expect(scene.finish()).rejects.toThrow(
+    'member n3 runs release 0.6.0, which supports cluster versions up to 10',
+  );
   expect(await scene.after(0)).toEqual(UNFINISHED);
 });
 

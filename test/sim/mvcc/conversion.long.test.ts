@@ -4,7 +4,6 @@ import { describe, expect, it, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { withLimits } from '../../../jepsen-lite/sim/tight-limits.js';
-import { UNFINISHED_UPGRADE } from '../../../jepsen-lite/sim/upgrading.js';
 import { Frame, type MemberAnswerInit } from '../../../proto/gen/peer.js';
 import { UpgradeService } from '../../../proto/gen/upgrade.js';
 import { withStoppedMembers } from '../../../src/backup/offline/stopped-members.js';
@@ -49,7 +48,7 @@ class Scene {
 
   /** A stopped cluster whose members have records in this format, and what it contains. */
   static async old(size: number, { format = 5 as 5 | 7, partitions = 2, seed = 1 } = {}) {
-    const scene = await new Scene(size, { ...UNFINISHED_UPGRADE, partitions }, seed).fill();
+    const scene = await new Scene(size, { partitions }, seed).fill();
     const before = await scene.contents();
     const { cluster } = scene;
     await cluster.world.advance(1_000);
@@ -180,7 +179,7 @@ describe('data of release 0.1.0', () => {
     await cluster.world.advance(5_000);
     await scene.runEarlierRelease('n3', version);
     await cluster.world.advance(5_000);
-    const routes = /Either upgrade the members to 0.3.0 one at a time .*, or stop all members/;
+    const routes = /upgrade all members to 0.6.0 one at a time, .* stop all members/;
     expect([cluster.failures.pop(), await scene.refusal('n2')]).toEqual(Array(2).fill(expect.stringMatching(routes)));
     expect([await scene.stored('n1'), await scene.stored('n2')]).toEqual([UNCHANGED, UNCHANGED]);
     cluster.crash('n3');
@@ -215,7 +214,7 @@ describe('data of release 0.1.0', () => {
       return moveStore(from, to);
     });
     await scene.start('n3');
-    expect([[...formats], await scene.contents('n3')]).toEqual([[OLDEST], before]);
+    expect([[...formats], await scene.contents('n3')]).toEqual([[7], before]);
   });
 
   it('stays unchanged on a member without space for the conversion, which the others do not need', async () => {
@@ -253,12 +252,12 @@ describe('data of release 0.1.0', () => {
   );
 });
 
-it('records that release 0.2.0 or 0.3.0 has not converted are converted without a quorum', async () => {
+it('records that release 0.2.0 or 0.3.0 has not converted are converted too', async () => {
   const { scene, cluster, before } = await Scene.old(3, { format: 7 });
-  void cluster.start('n1');
-  await cluster.world.until('n1 converts', WAIT_MS, () => scene.lines.at(-1)?.[1] === ENDED);
   await scene.start(...cluster.names);
   expect(await scene.contents()).toEqual(before);
+  await scene.stop('n1');
+  expect(await scene.stored('n1')).toEqual(CONVERTED);
 });
 
 describe('offline tools', () => {
@@ -283,7 +282,7 @@ describe('offline tools', () => {
         const options = { name, dataDir, clusterToken, initialCluster, ...OPTIONS };
         await scene.wait(restore(new SnapshotReader('file', file()), options, runtime));
         if (isDowngraded) await scene.wait(writeEarlierFormat(dataDir, runtime, 4));
-        expect(await scene.stored('n1')).toEqual(isDowngraded ? [4, 'records'] : CONVERTED);
+        expect(await scene.stored('n1')).toEqual(isDowngraded ? [4, 'records'] : [7, 'segments']);
         await scene.start('n1');
         expect([await scene.contents(), scene.lines.length > 0]).toEqual([await source.contents(), isDowngraded]);
         expect(scene.version('n1')).toBe(NEWEST);
@@ -319,7 +318,9 @@ describe('offline tools', () => {
       const store = await openStateStore(runtime, '/n1/member/state');
       for await (const state of store.activeGenerations()) await convertToRecords(state).then(state.sync);
       await store.close();
-      await writeIdentity({ dataDir: '/n1' }, runtime, { ...(await readIdentity('/n1', runtime.disk)), oldFormat: 5 });
+      const identity = await readIdentity('/n1', runtime.disk);
+      const lineage = identity.lineage && { ...identity.lineage, clusterVersion: 5 };
+      await writeIdentity({ dataDir: '/n1' }, runtime, { ...identity, lineage, hasOldRecords: undefined });
     };
     await scene.wait(rewrite());
     expect(await scene.stored('n1')).toEqual(UNCHANGED);
