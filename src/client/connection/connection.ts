@@ -86,18 +86,18 @@ const UNKNOWN_ATTEMPT = 'an earlier attempt may have taken effect';
 export interface Connection {
   readonly environment: ClientEnvironment;
   readonly closed: boolean;
-  /** The history of the cluster that the client is following. Undefined if it does not detect restores. @internal */
+  /** The history of the cluster that the client is following. Undefined if it does not detect restores. */
   readonly binding?: ClusterBinding | undefined;
-  /** The client's option of this name. @internal */
+  /** The client's option of this name. */
   readonly tracer?: ClientTracer | undefined;
   /** Set in a namespace: the client's own connection, and the full prefix that is added to keys. */
   readonly namespace?: { readonly root: Connection; readonly prefix: Uint8Array };
   /**
    * The partition of all keys under `prefix`, or undefined if they may be in several. It may be out of date, so it only says which
-   * requests are worth combining. A namespace leaves it to its root. @internal
+   * requests are worth combining. A namespace leaves it to its root.
    */
   partitionOfPrefix?(prefix: Uint8Array): number | undefined;
-  /** Throws RpcError if this connection must not watch these keys. @internal */
+  /** Throws RpcError if this connection must not watch these keys. */
   checkWatch?(range: Pick<WatchCreateRequestInit, 'key' | 'rangeEnd'>): void;
   /**
    * Sends a unary request. Rejects with the server's RpcError, or with DEADLINE_EXCEEDED, CANCELLED or UNAVAILABLE;
@@ -121,8 +121,6 @@ export interface Connection {
 
 /**
  * A connection as the client that has created it sees it.
- *
- * @internal
  */
 export interface OwnConnection extends Connection {
   stream<Req, ReqInit, Res, ResInit>(
@@ -203,7 +201,6 @@ export class EndpointsConnection implements OwnConnection {
     return this.#closed;
   }
 
-  /** @internal */
   partitionOfPrefix(prefix: Uint8Array): number | undefined {
     return this.#can(ROUTES_CAPABILITY) && !this.#closed ? this.#partitions.partitionOfPrefix(prefix) : FIRST_PARTITION;
   }

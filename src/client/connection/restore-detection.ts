@@ -71,12 +71,10 @@ class RestoreDetection implements Connection {
     return this.#base.closed;
   }
 
-  /** @internal */
   partitionOfPrefix(prefix: Uint8Array): number | undefined {
     return this.#base.partitionOfPrefix?.(prefix);
   }
 
-  /** @internal */
   get tracer(): Connection['tracer'] {
     return this.#base.tracer;
   }

@@ -29,7 +29,7 @@ export interface ClientStream<ReqInit> {
   readonly isFar?: () => boolean;
   /** Whether a new login would fix this refusal of a message. If so, the next stream gets a new token. */
   readonly isOutdated?: (error: RpcError) => boolean;
-  /** The client's `watchProgressIntervalMs`. @internal */
+  /** The client's `watchProgressIntervalMs`. */
   readonly progressIntervalMs?: number;
 }
 

@@ -35,7 +35,7 @@ export interface Wish {
   readonly value: Uint8Array;
   readonly session: Session;
   readonly admission: Admission;
-  /** How far the key may exceed a quota. @internal */
+  /** How far the key may exceed a quota. */
   readonly reserve?: SpaceReserve | undefined;
 }
 
@@ -100,7 +100,6 @@ const placesBySession = new WeakMap<Session, Map<string, Place>>();
 /** All namespaces of a client share one, because they can reach the same lock under different names. */
 const lateWritesByClient = new WeakMap<Connection, LateWrites>();
 
-/** @internal */
 export class Candidates {
   readonly #connection: Connection;
   readonly #watches: Watches;

@@ -63,7 +63,7 @@ export class Deadline {
 export class Adder {
   readonly connection: Connection;
   readonly kv: Kv;
-  /** Callbacks that end the pauses of waiting rate limiters. @internal */
+  /** Callbacks that end the pauses of waiting rate limiters. */
   readonly waiting = new Set<() => void>();
   /** The compare-and-set loops in progress, by key. */
   readonly #loops = new Map<string, Serial>();

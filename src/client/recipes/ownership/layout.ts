@@ -39,9 +39,7 @@ export class Layout {
   readonly resources: string;
   readonly assignments: string;
   readonly plan: string;
-  /** @internal */
   readonly callReports: string;
-  /** @internal */
   readonly name: string;
   readonly #groupBytes: number;
 
@@ -69,7 +67,7 @@ export class Layout {
     return `${this.assignments}${worker}/${resource}`;
   }
 
-  /** The prefix of a resource's own keys. @internal */
+  /** The prefix of a resource's own keys. */
   prefix(resource: string): string {
     return `${this.name}/${resource}/`;
   }
@@ -82,22 +80,21 @@ export class Layout {
     return `${this.group}loads/${worker}`;
   }
 
-  /** @internal */
   callReport(worker: string): string {
     return this.callReports + worker;
   }
 
-  /** The prefix of the waiting calls of a resource that is the cell of a service. @internal */
+  /** The prefix of the waiting calls of a resource that is the cell of a service. */
   calls(resource: string): string {
     return `${this.owner(resource)}/calls/`;
   }
 
-  /** The prefix of a cell's sends. @internal */
+  /** The prefix of a cell's sends. */
   sends(resource: string): string {
     return `${this.owner(resource)}/sends/`;
   }
 
-  /** The prefix of a cell's timers. @internal */
+  /** The prefix of a cell's timers. */
   timers(resource: string): string {
     return `${this.owner(resource)}/timers/`;
   }

@@ -34,7 +34,7 @@ export interface MemberSettings extends Handling, Offer {
   readonly loadEveryMs: number;
   /** The application's limit on how long `leave` waits for the next owners to prepare. */
   readonly successionMsMax?: number | undefined;
-  /** Called for each session once the worker is registered. `signal` aborts when the membership begins to end. @internal */
+  /** Called for each session once the worker is registered. `signal` aborts when the membership begins to end. */
   readonly onJoined?: ((context: Context, signal: AbortSignal) => void) | undefined;
 }
 

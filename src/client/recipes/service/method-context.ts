@@ -76,7 +76,7 @@ export class MethodContexts {
       timers,
       peek: (cell: string) => misuse.asRead(asLibraryRead(() => this.#peek(tx, cell, signal))),
       inCell: (cell: string) => this.#inCell(tx, cell, signal),
-      // A collection may hide `now`, `send`, `timers`, `peek` or `inCell`. Renaming it would rename its stored keys. [compat:data]
+      // A collection of 0.5.0 may have the name of a tool, and hides it. Renaming it would rename its keys. [compat:data]
       ...this.#all(tx, this.#memory.keys, this.#misplaced, (codec) => new CellCollection(tx, this.#memory, codec)),
     };
   }
