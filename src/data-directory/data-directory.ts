@@ -40,16 +40,31 @@ export interface DataDirectory extends DiskSpace {
   close(onError: (error: unknown) => void): Promise<void>;
 }
 
-/**
- * Rejects with ConfigError or CorruptionError if the directory is in use, is corrupt or belongs to another member.
- * `prepare` runs under the lock before the stores are opened, and returns the identity to use. `firstIdentity` runs
- * under the lock too, if the directory is empty.
- */
+/** A locked directory whose stores are not open. */
+export interface ClosedStores {
+  readonly directory: LockedDirectory;
+  /** Whether the encrypted form of the stores is the authoritative one. */
+  readonly isEncrypted: boolean;
+  /** A runtime whose disk reads that form. */
+  readonly runtime: Runtime;
+  readonly space: DiskSpace;
+}
+
+/** The work of higher layers. Each hook runs under the lock, while no store is open. */
+export interface OpenHooks {
+  /** Called if the directory is empty. */
+  readonly firstIdentity?: (() => Promise<Identity>) | undefined;
+  /** Called before the data is encrypted or decrypted, with the form that it has now. */
+  readonly beforeEncryptionChange?: (directory: LockedDirectory, isEncrypted: boolean) => Promise<void>;
+  /** Resolves to the identity to use. */
+  readonly prepare?: (identity: Identity, closed: ClosedStores) => Promise<Identity>;
+}
+
+/** Rejects with ConfigError or CorruptionError if the directory is in use, is corrupt or belongs to another member. */
 export async function openDataDirectory(
   config: NodeConfig,
   given: Runtime,
-  prepare?: (identity: Identity, runtime: Runtime, space: DiskSpace) => Promise<Identity>,
-  firstIdentity?: () => Promise<Identity>,
+  { firstIdentity, beforeEncryptionChange, prepare }: OpenHooks = {},
 ): Promise<DataDirectory> {
   const { dataDir } = config;
   if (await isEtcdDataDir(config, given.disk)) {
@@ -79,7 +94,10 @@ export async function openDataDirectory(
     const spareBytesFor = async (isEncrypted: boolean): Promise<number | undefined> =>
       (await spareBytesAt(isEncrypted)) ?? spareBytesAt(!isEncrypted);
     const relocated = { ...given, disk: directory.disk };
-    const { disk, keys } = await openCheckedDisk(directory, stamps, config.encryption, relocated, spareBytesFor);
+    const { disk, keys } = await openCheckedDisk(directory, stamps, config.encryption, relocated, {
+      spareBytesFor,
+      beforeConversion: async (isEncrypted) => beforeEncryptionChange?.(directory, isEncrypted),
+    });
     const isEncrypted = keys !== undefined;
     const runtime = { ...given, disk };
     const space: DiskSpace = {
@@ -88,7 +106,7 @@ export async function openDataDirectory(
     };
     let identity = await identify(config, runtime, firstIdentity);
     stamps.checkOwner(identityFileIn(dataDir), identity);
-    if (prepare !== undefined) identity = await prepare(identity, runtime, space);
+    if (prepare !== undefined) identity = await prepare(identity, { directory, isEncrypted, runtime, space });
     const stores = await openStores(`${dataDir}/member`, runtime, { onLocked: () => writeFormat(dataDir, runtime) });
     opened = stores;
     // Releases before 0.4.0 leave a store here if they stop during a snapshot. [compat:data]
@@ -139,13 +157,13 @@ export const openCheckedDisk = (
   stamps: Stamps,
   encryption: NodeConfig['encryption'],
   runtime: Runtime,
-  spareBytesFor?: EncryptionOptions['spareBytesFor'],
+  conversion: Pick<EncryptionOptions, 'spareBytesFor' | 'beforeConversion'> = {},
 ): Promise<OpenedDisk> =>
   openDisk(runtime, {
     encryption,
     ...dataIn(directory.dataDir),
     isNested: directory.hasNestedStore,
-    spareBytesFor,
+    ...conversion,
     check: (...found) => stamps.check(...found),
   });
 

@@ -249,11 +249,6 @@ export const errors = {
       Code.failedPrecondition,
       `hexkeep: the member is defragmented, but its files may still hold compacted data, because ${reason}: defragment it again when that has ended`,
     ),
-  logNotRemovable: (): RpcError =>
-    new RpcError(
-      Code.failedPrecondition,
-      'hexkeep: the member is defragmented, but its log may still hold compacted data or data under an earlier key, because the disk of a BasicRuntime cannot remove log files: start the member with a complete Runtime',
-    ),
   responseIncomplete: (reason: string): RpcError =>
     new RpcError(
       Code.alreadyExists,

@@ -4,7 +4,6 @@ export type { AutoCompaction, InitialMember, NodeConfig, TlsConfig } from '../co
 export { ConfigError, CorruptionError, RemovedError } from '../errors.js';
 export { createFront } from '../net/listener/listener.js';
 export type { Runtime } from '../runtime/ports.js';
-export type { BasicRuntime } from './compat/basic-runtime.js';
 export { type Node, type NodeDeps, startNode } from './node.js';
 export { createNodeConfig, type NodeOptions } from './node-config.js';
 export { openRuntime, type RuntimeOptions } from './real-runtime.js';

@@ -11,7 +11,7 @@ import type { StandbySource } from '../backup/standby/follower.js';
 import { followPromotions } from '../backup/standby/roles.js';
 import { Standby } from '../backup/standby/standby.js';
 import { addressOf, type NodeConfig } from '../config.js';
-import { type DataDirectory, type DiskSpace, openDataDirectory } from '../data-directory/data-directory.js';
+import { type DataDirectory, openDataDirectory } from '../data-directory/data-directory.js';
 import { IdentityFile } from '../data-directory/identity-file.js';
 import { formatOf, foundersOf, type Identity } from '../data-directory/member-identity.js';
 import { DivergenceChecker } from '../divergence/checker.js';
@@ -28,6 +28,7 @@ import { publishSelf } from '../membership/join.js';
 import { waitUntilVoting } from '../membership/joining.js';
 import type { Membership } from '../membership/membership.js';
 import type { MembershipWatcher } from '../membership/membership-watcher.js';
+import { migrateBlockPages } from '../migrations/block-pages.js';
 import { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { openGroup } from '../multiraft/replica/open.js';
@@ -48,8 +49,8 @@ import { type ListenerDeps, type Server, startServer } from '../server/server.js
 import { DiskMonitor, ReopenError } from '../storage/disk-monitor.js';
 import { LogBudget } from '../storage/log-budget.js';
 import { minorOf, reportedBy } from '../version.js';
+import { checkedRuntime } from './checked-runtime.js';
 import { watchMembership } from './cluster-membership.js';
-import { type BasicRuntime, completeRuntime, type OwnRuntime } from './compat/basic-runtime.js';
 import { convertOldData, mayBeMiscounted } from './compat/old-data.js';
 import { createServices } from './create-services.js';
 import { PeerLogin } from './peer-login.js';
@@ -105,27 +106,29 @@ export interface JoinHooks {
 
 /**
  * Starts a node. Rejects with ConfigError or CorruptionError, without changing any data, if the configuration is
- * invalid, the data directory is locked or damaged beyond a repair from peers, or a port is in use. With data of a release
- * before 0.2.0, it resolves only once a quorum of the members has been started.
+ * invalid, the data directory is locked or damaged beyond a repair from peers, or a port is in use. Rejects with TypeError
+ * if the runtime is incomplete. With data of a cluster version that is too old to be served, it resolves only once a quorum
+ * of the members has been started.
  */
-export function startNode(config: NodeConfig, runtime: OwnRuntime, deps: NodeDeps): Promise<Node>;
-// This overload stays last, because programs obtain the type of their runtime with `Parameters<typeof startNode>`.
-export function startNode(config: NodeConfig, runtime: BasicRuntime, deps: NodeDeps): Promise<Node>;
-export async function startNode(config: NodeConfig, given: OwnRuntime | BasicRuntime, deps: NodeDeps): Promise<Node> {
+export async function startNode(config: NodeConfig, given: Runtime, deps: NodeDeps): Promise<Node> {
   checkRegion(config.region);
-  const runtime = completeRuntime(given, config);
+  const runtime = checkedRuntime(given);
   const repair = new StateRepair(config, runtime, joinTokensOf(deps));
   return startReopening(config, runtime, { ...deps, repair }, (each) => openNode(each, runtime, deps, repair));
 }
 
 async function openNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps, repair: StateRepair): Promise<Node> {
   const { joinHooks } = deps;
-  const prepare = async (found: Identity, opened: Runtime, space: DiskSpace): Promise<Identity> => {
-    await joinHooks?.identified(found);
-    const identity = await forceIfRequested(config, config.forceNewCluster === true, found, opened);
-    return convertOldData(identity, { ...deps, config, runtime: opened, space });
-  };
-  const data = await openDataDirectory(config, runtime, prepare, joinHooks && (() => joinHooks.firstIdentity()));
+  const data = await openDataDirectory(config, runtime, {
+    firstIdentity: joinHooks && (() => joinHooks.firstIdentity()),
+    beforeEncryptionChange: migrateBlockPages,
+    async prepare(found, { directory, isEncrypted, runtime: opened, space }) {
+      await joinHooks?.identified(found);
+      await migrateBlockPages(directory, isEncrypted);
+      const identity = await forceIfRequested(config, config.forceNewCluster === true, found, opened);
+      return convertOldData(identity, { ...deps, config, runtime: opened, space });
+    },
+  });
   const node = new RunningNode(config, data, deps);
   // A failed disk write never settles, so `start` alone could hang. Race it against the node's failure.
   const failed = node.stopped.then((reason) => Promise.reject(reason));

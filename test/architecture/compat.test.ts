@@ -11,7 +11,6 @@ const IMPORTERS = [
   'src/errors.ts',
   'src/mvcc/state-machine.ts',
   'src/mvcc/state-transfer.ts',
-  'src/node/index.ts',
   'src/node/node.ts',
   'src/node/repair/state-repair.ts',
   'src/storage/shared-log.ts',

@@ -48,7 +48,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'backup/restoring/',
     'data-directory/compat/downgrade-data.ts',
     'disk/encryption/convert.ts',
-    'node/compat/paged-files.ts',
+    'migrations/',
     'storage/compat/log-migration.ts',
     'storage/compat/record-checksums.ts',
     'storage/shared-state.ts UPGRADE_BATCH_RECORDS',

@@ -24,6 +24,7 @@ export const LAYERS = [
   'auth',
   'kv',
   'data-directory',
+  'migrations',
   'backup',
   'server',
   'observability',

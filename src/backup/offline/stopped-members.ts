@@ -5,6 +5,7 @@ import { dataIn, type Identity, readIdentity } from '../../data-directory/member
 import { isMovingState } from '../../data-directory/repair-record.js';
 import { openDisk } from '../../disk/encryption/open-disk.js';
 import { ConfigError } from '../../errors.js';
+import { migrateBlockPages } from '../../migrations/block-pages.js';
 import { areDifferentHistories, EARLIER_RELEASE } from '../../multiraft/transport/lineage.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { LockedDirectory, type Places } from '../../storage/locked-directory.js';
@@ -54,15 +55,21 @@ export async function withStoppedMembers<T>(
       if (await isMovingState(dataDir, on.disk))
         throw new ConfigError(`${original} holds an interrupted repair: start the member to complete it`);
       const stamps = new Stamps(directory);
-      const { disk } = await openDisk(
+      // The damaged state of a rescue cannot be opened to receive block files.
+      const migratePages = async (isEncrypted: boolean): Promise<void> => {
+        if (copy.damage === undefined) await migrateBlockPages(directory, isEncrypted);
+      };
+      const { disk, keys } = await openDisk(
         { ...on, disk: directory.disk },
         {
           encryption,
           ...dataIn(dataDir),
           isNested: directory.hasNestedStore,
           check: (...found) => stamps.check(...found),
+          beforeConversion: migratePages,
         },
       );
+      await migratePages(keys !== undefined);
       const identity = await readIdentity(dataDir, disk);
       if (identity.forcing === 'applying' || identity.forcing === 'installing') {
         throw new ConfigError(`${original} holds an interrupted --force-new-cluster: start the member to complete it`);

@@ -22,7 +22,7 @@ import { lockFolder } from './file-lock.js';
 
 const LOCK_FILE = 'LOCK';
 /** The folders that a member creates in `member`, in a store and in a WAL directory. Others belong to other programs. */
-const OWN_FOLDER = /^(?:lock|wal\.lock|encrypted|segments|(?:log|state)(?:\.encrypted)?)$/;
+const OWN_FOLDER = /^(?:lock|wal\.lock|encrypted|segments|segment-pages|(?:log|state)(?:\.encrypted)?)$/;
 
 /** Zeros in these files fail a checksum. In a log they could pass for its end. */
 const TABLE_OR_SEGMENT = /(?:\.ldb|segments[/\\][\d-]+)$/;

@@ -28,6 +28,7 @@ import { isFailedRead } from '../../errors/failed-reads.js';
 import { DivergedError, NoSourceError, notRepaired, repairObstacles } from '../../errors/repair-errors.js';
 import { CorruptionError, DAMAGE_REMEDY, messageOf, RemovedError, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { removeBlockPages } from '../../migrations/block-pages.js';
 import { hasSegments } from '../../mvcc/compat/conversion.js';
 import { isFull } from '../../runtime/io-errors.js';
 import { DAMAGED_FOLDER, REPAIR_FOLDER, type Runtime, STAMP_FILE } from '../../runtime/ports.js';
@@ -184,6 +185,7 @@ export class StateRepair {
     } finally {
       await logStore.close();
     }
+    await removeBlockPages(directory);
     this.#uncounted = undefined;
     const completion = { completed: record.completed + 1, completedMs: clock.wallMs(), cause };
     await writeRepairRecord(dataDir, physical, { ...record, ...completion, isEncrypted, step: 'moveOld' });

@@ -9,8 +9,6 @@ import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
 import { EncryptedDisk } from '../../../src/disk/encryption/encrypted-disk.js';
-import { relocatedDisk } from '../../../src/disk/relocated-disk.js';
-import { completeRuntime, type OwnStore } from '../../../src/node/compat/basic-runtime.js';
 import { createRealRuntime } from '../../../src/node/real-runtime.js';
 import { blockCases, blockDamageCases } from './block-cases.js';
 import { diskCases, plainDiskCases } from './disk-cases.js';
@@ -76,27 +74,12 @@ function encrypted(world: TestWorld): TestWorld {
   return { ...world, machine };
 }
 
-/** Wraps a test environment so that its machines have disks of a program, whose stores have no block files. */
-function withOwnDisk(world: TestWorld): TestWorld {
-  const machine = () => {
-    const runtime = world.machine();
-    const openStore = async (path: string): Promise<OwnStore> =>
-      Object.defineProperty(await runtime.disk.openStore(path), 'files', { value: undefined });
-    return completeRuntime(
-      { ...runtime, disk: { ...relocatedDisk(runtime.disk, new Map()), openStore } },
-      { dataDir: '' },
-    );
-  };
-  return { ...world, machine };
-}
-
 const everyDisk = [...diskCases, ...logCases, ...blockCases, ...blockDamageCases];
 const everything = [...timeCases, ...everyDisk, ...plainDiskCases, ...networkCases];
 
 describe.each([
   ['an encrypted disk', () => encrypted(realWorld()), everyDisk],
   ['an encrypted simulated disk', () => encrypted(simWorld()), everyDisk],
-  ["a program's own disk", () => withOwnDisk(realWorld()), blockCases],
   ['the real runtime', realWorld, everything],
   ['the simulated runtime', simWorld, everything],
 ])('%s', (_name, make, cases) => {
