@@ -1,7 +1,7 @@
 // A cluster of real kvd processes in a temporary directory, on a network whose links can be cut.
 
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { memberFlags } from '../../cli/kvctl/commands/local/cluster/member-process.js';
 import type { NodeDisk } from './disk/types.js';
 import { removeLeftovers, serversOf, TemporaryFolder } from './leftovers.js';
@@ -194,9 +194,10 @@ export class RealCluster {
     });
   }
 
-  /** Runs an offline command of kvctl on the data directory of a stopped node, through the node's disk. */
-  kvctlOn(name: string, ...args: string[]): Promise<unknown> {
-    const command = [process.execPath, join(dirname(kvd()), 'kvctl.js'), ...args, `--data-dir=${this.dataDir(name)}`];
+  /** Gives the data directory of a stopped node an old format, through the node's disk. */
+  downgrade(name: string): Promise<unknown> {
+    const program = join(projectFolder(), 'dist', 'jepsen-lite', 'old-formats', 'downgrade-main.js');
+    const command = [process.execPath, program, this.dataDir(name)];
     return this.#enqueue(name, () => output('env', [...variables(this.disk(name)?.environment ?? {}), ...command]));
   }
 

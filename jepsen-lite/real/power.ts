@@ -146,7 +146,7 @@ class PoweredCluster {
   /** Takes the members back to the storage of 0.1.0, starts them, and waits for one step of their conversion. */
   async #cutInConversion(cluster: RealCluster): Promise<Cut> {
     await Promise.all(cluster.names.map((name) => cluster.stop(name)));
-    await Promise.all(cluster.names.map((name) => cluster.kvctlOn(name, 'downgrade-data', '--data-format=4')));
+    await Promise.all(cluster.names.map((name) => cluster.downgrade(name)));
     const logFile = cluster.logFile(cluster.names[this.#random.below(cluster.names.length)] as string);
     const logBytes = readFileSync(logFile).length;
     const isFreeing = this.#random.float() < 0.5;

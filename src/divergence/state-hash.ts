@@ -117,7 +117,8 @@ async function hashTables(view: StateView, { index }: StateHashRequest): Promise
   const hash = createHash('sha256').update(`${revision} ${compactRevision}\n`);
   for await (const records of batches(view.iterate(leaseRange))) {
     for (const [key, record] of records) {
-      // Owners and checkpoints are left out, because `downgrade-data` removes them from one replica at a time.
+      // Owners and checkpoints are left out, because a downgrade by release 0.6.0 or earlier may have removed them
+      // from only some replicas. [compat:data]
       const { id, ttlSeconds } = decodeLease(leaseOfKey(key), record);
       hash.update(`${id} ${ttlSeconds}\n`);
     }

@@ -2,14 +2,11 @@ import { expect, it, vi } from 'vitest';
 import { withLimits } from '../../jepsen-lite/sim/tight-limits.js';
 import { FakeCluster } from '../../test/support/fakes/group.js';
 import { testJobs } from '../../test/support/fakes/jobs.js';
-import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { checkpointChange, encodeCheckpoints } from '../mvcc/format/lease-checkpoints.js';
 import { decodeLease, encodeLease } from '../mvcc/format/lease-records.js';
-import { leaseKey } from '../mvcc/format/state-records.js';
 import { CommandKind, type LeaseRecord } from '../mvcc/state-machine-types.js';
-import { forgetOwners } from '../mvcc/tables/lease-table.js';
 import { createLessor, type Lessor } from './lessor.js';
 
 const MINUTE_MS = 60_000;
@@ -251,17 +248,6 @@ it('examines a bounded number of leases at a time, and goes on a second later', 
     await scene.cluster.scheduler.advance(1_000);
     expect(scene.entries).toBe(1);
   }));
-
-it('a downgrade removes checkpoints from the records', async () => {
-  const plain = { id: ID, ttlSeconds: 9, grantIndex: 4, revoking: false, partitions: [2] };
-  const state = new MemoryState();
-  const [first, second] = [state.batch(), state.batch()];
-  first.put(leaseKey(ID), encodeLease({ ...plain, checkpoint: { remainingMs: 5, version: 1 } }));
-  await state.write(first);
-  await forgetOwners(state, second);
-  await state.write(second);
-  expect(state.getSync(leaseKey(ID))).toEqual(encodeLease(plain));
-});
 
 it('stores a checkpoint beside the owner and the partitions', () => {
   const plain = { id: ID, ttlSeconds: 9, grantIndex: 4, revoking: false, partitions: [2, 3] };

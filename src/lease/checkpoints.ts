@@ -58,8 +58,8 @@ export interface CheckpointParts {
 interface Tracked extends HeapItem {
   readonly lease: LeaseDeadline;
   /**
-   * `unknown`: this replica has no checkpoint from an earlier term, but another may, because `downgrade-data` removes
-   * them from one replica at a time. `possible`: a checkpoint is stored, or was proposed and may yet apply. `clearing`:
+   * `unknown`: this replica has no checkpoint from an earlier term, but another may, because `kvctl downgrade-data` of
+   * releases up to 0.6.0 has removed them from one replica at a time. `possible`: a checkpoint is stored, or was proposed and may yet apply. `clearing`:
    * so is its removal.
    */
   checkpoint: 'none' | 'unknown' | 'possible' | 'clearing';

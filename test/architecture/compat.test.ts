@@ -7,7 +7,6 @@ import { importsOf } from './scan.js';
 
 /** The only files outside a compat/ folder that may import from one. */
 const IMPORTERS = [
-  'cli/kvctl/commands/upgrade/downgrade-data.ts',
   'src/errors.ts',
   'src/mvcc/state-machine.ts',
   'src/mvcc/state-transfer.ts',
@@ -18,16 +17,12 @@ const IMPORTERS = [
 
 /** Files whose comments concern every upgrade or downgrade, or etcd's releases, and so name no version. */
 const ANY_RELEASE = [
-  'cli/kvctl/commands/upgrade/downgrade-data.ts',
   'cli/kvctl/commands/upgrade/upgrade.ts',
   'src/backup/snapshot-file.ts',
-  'src/data-directory/compat/downgrade-data.ts',
   'src/data-directory/member-identity.ts',
   'src/features.ts',
   'src/membership/version-proposer.ts',
   'src/multiraft/transport/lineage.ts',
-  'src/mvcc/tables/member-table.ts',
-  'src/mvcc/tables/user-table.ts',
   'src/remote-cluster/etcd-source.ts',
 ];
 

@@ -46,11 +46,9 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'backup/etcd/',
     'backup/offline/',
     'backup/restoring/',
-    'data-directory/compat/downgrade-data.ts',
     'disk/encryption/convert.ts',
     'migrations/',
     'storage/compat/log-migration.ts',
-    'storage/compat/record-checksums.ts',
     'storage/shared-state.ts UPGRADE_BATCH_RECORDS',
   ],
   'It is part of a stored format, a protocol or the replicated state.': [

@@ -178,7 +178,7 @@ describe('with authentication', () => {
   ];
   const STDIN: Readonly<Record<string, string>> = { txn: '\nget a\n\n\n', 'user passwd': 'secret\n' };
   const SENDS_NO_REQUEST =
-    /^(backup (list|restore|verify)|certs|cluster|completion|dashboard|decrypt|dispatch|downgrade-data|reset-root-password|snapshot (export|restore|status)|version)/;
+    /^(backup (list|restore|verify)|certs|cluster|completion|dashboard|decrypt|dispatch|reset-root-password|snapshot (export|restore|status)|version)/;
   /** An agent ends with its standard input, and a link retries until it is interrupted. */
   const RUNS_UNTIL_STOPPED = /^(agent|region link)/;
   const lines = COMMANDS.map(({ path }) => path)

@@ -1,27 +1,17 @@
-// Upgrades a cluster of the oldest release whose data is supported, after a stop of all members, and downgrades it again.
+// Upgrades a cluster of the oldest release whose data is supported, after a stop of all members.
 // The old release is built from the repository's history.
 
-import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
-import { KVD, ROOT } from '../support/harness/paths.js';
+import { KVD } from '../support/harness/paths.js';
 import { hasRelease, kvdOf } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { expectRefused, restartWith, underLoad } from './old-cluster.js';
 
 /** The commit of the oldest supported release, which writes data format 1. */
 const OLDEST = '0f13a0c';
-
-/**
- * Converts a stopped member's data for the oldest release, as an operator would. That release refuses unconverted data.
- */
-function downgradeData({ options }: Member): void {
-  const kvctl = join(ROOT, 'dist', 'cli', 'kvctl.js');
-  execFileSync(process.execPath, [kvctl, 'downgrade-data', '--data-dir', options.dataDir], { stdio: 'pipe' });
-}
 
 /** Skipped in a shallow clone, which lacks that commit. */
 describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
@@ -31,7 +21,7 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
     oldest = await kvdOf(OLDEST);
   }, 120_000);
 
-  it('refuses a rolling upgrade, is upgraded after a stop of all members, and can be downgraded again', async () => {
+  it('refuses a rolling upgrade, and is upgraded after a stop of all members', async () => {
     await using cluster = await Cluster.start({ kind: 'hexkeep', kvd: oldest, flags: ['--partitions=8'] });
     const [first] = cluster.members as [Member];
     await underLoad(cluster, async (progress) => {
@@ -40,10 +30,6 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
       await progress('after the refused member has returned');
       await restartWith(KVD, ...cluster.members);
       await progress('after the upgrade');
-      await Promise.all(cluster.members.map((member) => member.stop()));
-      for (const member of cluster.members) downgradeData(member);
-      await restartWith(oldest, ...cluster.members);
-      await progress('after the downgrade');
     });
   }, 300_000);
 
@@ -63,7 +49,5 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
     await restartWith(KVD, last);
     using own = new Client({ endpoints: [last.endpoint] });
     expect(await own.users.list()).toEqual(['root']);
-    await last.stop();
-    expect(() => downgradeData(last)).toThrow('it has users or roles');
   }, 120_000);
 });

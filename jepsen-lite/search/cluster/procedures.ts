@@ -12,9 +12,9 @@ import { UpgradeService } from '../../../proto/gen/upgrade.js';
 import { EtcdSnapshot } from '../../../src/backup/etcd/etcd-snapshot.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
-import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { limits } from '../../../src/limits.js';
 import { shuffled } from '../../nemesis/partitions.js';
+import { writeDowngradedDirectory } from '../../old-formats/downgraded-directory.js';
 import { peerUrlOf } from '../../sim/cluster.js';
 import { restoreInPlace } from '../../sim/restore-in-place.js';
 import { outdatedFounder, secondProcess, wrongMemberChanges, wrongSettings } from './mistakes.js';
@@ -88,16 +88,12 @@ async function forceNewCluster(scene: Scene): Promise<void> {
   cluster.retire(former);
 }
 
-/** Converts the data for an earlier release, and upgrades it again. */
+/** Gives the data an old format, which the members have to migrate. */
 async function downgrade(scene: Scene): Promise<void> {
   const { cluster, dice } = scene;
-  const format = dice.pick([2, 4]);
+  const format = dice.pick([2, 4] as const);
   await Promise.all(cluster.names.map((name) => scene.stop(name)));
-  for (const name of cluster.names) {
-    await writeEarlierFormat(`/${name}`, cluster.machine(name).runtime(), format).catch((error: Error) => {
-      if (!error.message.includes('Nothing was changed')) throw error;
-    });
-  }
+  for (const name of cluster.names) await writeDowngradedDirectory(`/${name}`, cluster.machine(name).runtime(), format);
   for (const name of cluster.names) void cluster.start(name);
 }
 

@@ -15,8 +15,8 @@ import { Replica } from '../../../test/support/fakes/replica.js';
 import { encodeLeaseLives, encodeOwnedGrant, encodeRegistration } from '../format/command.js';
 import { type Interval, isKeyWithin, NO_END } from '../format/key-range.js';
 import { CommandKind } from '../state-machine-types.js';
-import { forgetOwners, LeaseTable } from '../tables/lease-table.js';
-import { encodeUserChange, forgetFence, UserAction } from '../tables/user-table.js';
+import { LeaseTable } from '../tables/lease-table.js';
+import { encodeUserChange, UserAction } from '../tables/user-table.js';
 import { encodeCheck, withCaller } from './authorization.js';
 
 const SERVER: Caller = { user: '', since: 0, isServer: true };
@@ -166,23 +166,6 @@ describe('U7: permission-checked lease revocation', () => {
     expect([await put('a1', LEASE), await put('b1', LEASE)]).toEqual(['ok', 'etcdserver: requested lease not found']);
     await replica.run(CommandKind.leaseReopenStub, check(2));
     expect(await put('b1', LEASE)).toBe('ok');
-  });
-
-  it('a downgrade leaves no owner, closed stub or fence', async () => {
-    await grant();
-    await replica.run(CommandKind.leaseRegister, encodeRegistration(2, [LIFE]));
-    const other = { id: 8n, grantIndex: 1 };
-    await replica.run(CommandKind.leaseStub, encodeLeaseLives([other]));
-    await replica.run(CommandKind.leaseCloseStub, encodeCheck({ ...other, version: 1, permitted: [] }));
-    await outcome(CommandKind.raiseFence, EMPTY, 9);
-    await restart(async (state) => {
-      const batch = state.batch();
-      forgetFence(state, batch);
-      await forgetOwners(state, batch);
-      await state.write(batch);
-    });
-    expect(replica.store.lease(LEASE)).toEqual({ ...LIFE, ttlSeconds: 5, revoking: false, partitions: [2] });
-    expect(await put('k', other.id)).toBe('ok');
   });
 
   it('the index of a large lease finds a forbidden key exactly when there is one', () => {

@@ -76,7 +76,7 @@ export async function convertToSegments(disk: StateGeneration, signal?: AbortSig
 }
 
 /**
- * For a downgrade, and for a state with `uncountedKeys`, whose links and counters this corrects. The state must have no
+ * For a state with `uncountedKeys`, whose links and counters this corrects. The state must have no
  * unfinished mass deletion. Rejects with CorruptionError.
  */
 export async function convertToRecords(disk: StateGeneration): Promise<void> {

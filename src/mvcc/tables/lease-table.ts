@@ -10,7 +10,7 @@ import { batches } from '../format/feed.js';
 import { type Interval, isKeyWithin, NO_END } from '../format/key-range.js';
 import type { CheckpointChange } from '../format/lease-checkpoints.js';
 import { decodeLease, decodeStub, encodeLease, encodeStub, NO_PARTITIONS } from '../format/lease-records.js';
-import { attachmentKey, leaseKey, leaseOfKey, leaseRange, stubKey, stubRange } from '../format/state-records.js';
+import { attachmentKey, leaseKey, leaseOfKey, leaseRange, stubKey } from '../format/state-records.js';
 import type { LeaseLife, LeaseObserver, LeaseOwner, LeaseRecord } from '../state-machine-types.js';
 import { LeaseKeys } from './lease-keys.js';
 
@@ -361,26 +361,6 @@ export async function forgetCheckpoints(state: GroupState, batch: StateBatch): P
     for (const [key, record] of records) {
       const lease = decodeLease(leaseOfKey(key), record);
       if (lease.checkpoint !== undefined) batch.put(key, encodeLease({ ...lease, checkpoint: undefined }));
-    }
-  }
-}
-
-/**
- * For a downgrade: removes lease owners and checkpoints, and reopens closed stubs. Releases before 0.1.0 know none of
- * them. [compat:data]
- */
-export async function forgetOwners(state: GroupState, batch: StateBatch): Promise<void> {
-  for await (const records of batches(state.iterate(leaseRange))) {
-    for (const [key, record] of records) {
-      const lease = decodeLease(leaseOfKey(key), record);
-      if (lease.reopened === undefined && lease.checkpoint === undefined) continue;
-      batch.put(key, encodeLease({ ...lease, owner: undefined, reopened: 0, checkpoint: undefined }));
-    }
-  }
-  for await (const records of batches(state.iterate(stubRange))) {
-    for (const [key, record] of records) {
-      const { grantIndex, closedAt } = decodeStub(record);
-      if (closedAt !== undefined) batch.put(key, encodeStub(grantIndex));
     }
   }
 }

@@ -233,18 +233,3 @@ export const encodeMemberChange = (
 /** Encodes the entry that sets a member's region. Its action and its member are ignored. */
 export const encodeRegion = (memberId: NodeId, region: string): Uint8Array =>
   MemberChange.encode({ action: MemberAction.zone, member: { ID: 0n }, located: { memberId, region } });
-
-/**
- * For a downgrade: clears the cluster's incarnation and version. Otherwise members of the earlier release would be refused once the
- * next upgrade began. It also clears the members' regions, which that release would not keep up to date.
- */
-export async function forgetIncarnation(state: GroupState): Promise<void> {
-  const records = MemberRecords.decode(state.getSync(RECORDS) ?? Buffer.alloc(0));
-  if (records.incarnationId === 0n) return;
-  const batch = state.batch();
-  const kept = records.records.filter((r) => r.leaving || r.zone !== '').map((r) => ({ ...r, region: '' }));
-  batch.put(RECORDS, MemberRecords.encode({ ...records, records: kept, incarnationId: 0n }));
-  batch.del(CLUSTER_VERSION);
-  await state.write(batch);
-  await state.sync();
-}

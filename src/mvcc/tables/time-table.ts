@@ -88,8 +88,3 @@ export class TimeTable implements TimeTableView {
     batch.put(KEYS[level] as Uint8Array, TimeSamples.encode({ samples }));
   }
 }
-
-/** Deletes the map, for a release that would not maintain it. */
-export function forgetTimes(state: GroupState, batch: StateBatch): void {
-  for (const key of KEYS) if (state.getSync(key) !== undefined) batch.del(key);
-}

@@ -4,7 +4,7 @@
 
 import { TxnDecision, TxnName, TxnPrepared, TxnStaged } from '../../../proto/gen/txn.js';
 import { invariant } from '../../errors.js';
-import type { GroupState, StateBatch } from '../../storage/storage-types.js';
+import type { StateBatch } from '../../storage/storage-types.js';
 import { txnKey } from '../format/state-records.js';
 import { type Command, CommandKind } from '../state-machine-types.js';
 
@@ -28,8 +28,6 @@ const PREPARED = txnKey('p');
 const NEWEST = txnKey('l');
 const STAGED = txnKey('s');
 const decisionKey = (id: string): Buffer => txnKey(`d${id}`);
-
-export const hasStagedChanges = (state: Pick<GroupState, 'getSync'>): boolean => state.getSync(STAGED) !== undefined;
 
 export interface Prepared {
   readonly name: TxnName;

@@ -379,14 +379,5 @@ export function putFirstUsers(batch: StateBatch, table: Record | undefined): voi
   if (table !== undefined) batch.put(USERS, Record.encode(table));
 }
 
-/** For a downgrade: clears the fence and each user's `restrictedAt`, which an earlier release would not maintain. */
-export function forgetFence(state: GroupState, batch: StateBatch): void {
-  const record = state.getSync(USERS);
-  if (record === undefined) return;
-  const table = Record.decode(record);
-  const users = table.users.map((user) => ({ ...user, restrictedAt: 0 }));
-  batch.put(USERS, Record.encode({ ...table, fence: 0, users }));
-}
-
 export const encodeUserChange = (action: UserAction, change: Omit<UserChangeInit, 'action'> = {}): Uint8Array =>
   UserChange.encode({ action, ...change });

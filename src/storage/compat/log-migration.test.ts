@@ -1,10 +1,4 @@
 import { expect, it } from 'vitest';
-import { SimDisk } from '../../../jepsen-lite/runtime/sim-disk.js';
-import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
-import type { Entry } from '../../raft/raft-types.js';
-import { type LogStore, openLogStore } from '../shared-log.js';
-import type { GroupLog, LogPoint } from '../storage-types.js';
-import { giveBack } from './log-migration.js';
 import {
   encodeEntry,
   encodeHardState,
@@ -12,7 +6,13 @@ import {
   entryKey,
   hardStateKey,
   snapshotKey,
-} from './record-checksums.js';
+  writeLevelLog,
+} from '../../../jepsen-lite/old-formats/level-log.js';
+import { SimDisk } from '../../../jepsen-lite/runtime/sim-disk.js';
+import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
+import type { Entry } from '../../raft/raft-types.js';
+import { type LogStore, openLogStore } from '../shared-log.js';
+import type { GroupLog, LogPoint } from '../storage-types.js';
 
 const STEP_MS = 0.25;
 const GROUPS = [0, 1, 70_000];
@@ -132,7 +132,7 @@ it('the log of an earlier release is migrated completely despite a crash at any 
   }
 });
 
-it('the log is converted back and migrated again completely despite a crash at any step', async () => {
+it('a log whose downgrade was completed, or interrupted at any step, is migrated again completely', async () => {
   const all = await expected();
   // Repeat the completed run, because each power failure loses a different part of the unsynced data.
   let over = 0;
@@ -141,7 +141,7 @@ it('the log is converted back and migrated again completely despite a crash at a
     await machine.level(fill);
     const leave = async (): Promise<void> => {
       const store = await machine.open();
-      await giveBack(machine.disk, 'log', store);
+      await writeLevelLog(machine.disk, 'log', store);
       await store.close();
     };
     await machine.wait(machine.open().then((store) => store.close()));

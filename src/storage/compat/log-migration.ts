@@ -1,5 +1,5 @@
-// Migrates the Raft log between log files and the LevelDB in which releases before 0.1.0 kept it, in the same folder.
-// The first start converts it, and an operator can convert it back. The log's last owner record says which copy is
+// Moves the Raft log into log files from the LevelDB in which releases before 0.1.0 kept it, in the same folder.
+// `kvctl downgrade-data` of releases up to 0.6.0 has moved it back. The log's last owner record says which copy is
 // authoritative, so a crash at any point leaves a complete one. [compat:data]
 //
 // | last owner record | authoritative |
@@ -10,33 +10,14 @@
 // | `left` | the LevelDB: the log was converted back |
 
 import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
-import type { Entry } from '../../raft/raft-types.js';
 import type { Disk, DiskLog, OrderedStore } from '../../runtime/ports.js';
-import { checkStored, type SharedLog } from '../group-log.js';
+import { checkStored } from '../group-log.js';
 import { Owner, RecordKind, RecordWriter } from '../log-records.js';
-import type { GroupLog } from '../storage-types.js';
 import type { StoredGroups } from '../stored-groups.js';
-import {
-  decodeEntry,
-  decodeHardState,
-  decodeSnapshotPoint,
-  encodeEntry,
-  encodeHardState,
-  encodeSnapshotPoint,
-  entryKey,
-  hardStateKey,
-  kindOfKey,
-  snapshotKey,
-} from './record-checksums.js';
+import { decodeEntry, decodeHardState, decodeSnapshotPoint, kindOfKey } from './record-checksums.js';
 
 const RECORDS = 1_000;
 const BATCH_BYTES = 1024 * 1024;
-
-/** What the conversion back to LevelDB needs from a `LogStore`. */
-interface SourceLog extends Pick<SharedLog, 'submit'> {
-  openAll(): Promise<GroupLog[]>;
-  onFailure(fn: (error: Error) => void): void;
-}
 
 /**
  * Migrates a LevelDB log, if there is one. Call it before the log is used. Rejects with CorruptionError if the
@@ -113,44 +94,5 @@ function copyRecord(
     const entry = decodeEntry(path, key, value);
     // Skip entries at or below the snapshot point: a crash may have interrupted their removal.
     if (entry.index > (points.get(group) ?? 0)) writer.entries(group, [entry], 0, 1, RecordKind.entries);
-  }
-}
-
-/**
- * Converts the log back to the LevelDB format of releases before 0.1.0. The log must not be written to afterwards.
- * `opened` are its groups, if they are already open. [compat:data]
- */
-export async function giveBack(disk: Disk, path: string, log: SourceLog, opened?: readonly GroupLog[]): Promise<void> {
-  const store = await disk.openStore(path);
-  try {
-    for (const group of opened ?? (await log.openAll())) await copyBack(store, group);
-    // An empty synced batch makes all earlier writes durable.
-    await store.batch().write({ sync: true });
-  } finally {
-    await store.close();
-  }
-  await new Promise<void>((resolve, reject) => {
-    log.onFailure(reject);
-    log.submit((writer) => writer.owner(Owner.left), true, resolve);
-  });
-}
-
-async function copyBack(store: OrderedStore, log: GroupLog): Promise<void> {
-  const { group } = log;
-  const head = store.batch();
-  const hardKey = hardStateKey(group);
-  head.put(hardKey, encodeHardState(hardKey, log.hardState));
-  const pointKey = snapshotKey(group);
-  if (log.isDiscarded || log.snapshot().index > 0) head.put(pointKey, encodeSnapshotPoint(pointKey, log.snapshot()));
-  await head.write({ sync: false });
-  for (let index = log.firstIndex; index <= log.lastIndex;) {
-    const entries: readonly Entry[] = log.entries(index, log.lastIndex + 1, BATCH_BYTES);
-    const batch = store.batch();
-    for (const entry of entries) {
-      const key = entryKey(group, entry.index);
-      batch.put(key, encodeEntry(key, entry));
-    }
-    await batch.write({ sync: false });
-    index += entries.length;
   }
 }

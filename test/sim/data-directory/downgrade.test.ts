@@ -1,10 +1,10 @@
 // A member whose data was converted for an earlier release can still run this release (docs/design/membership.md).
 
 import { expect, it } from 'vitest';
+import { writeDowngradedDirectory } from '../../../jepsen-lite/old-formats/downgraded-directory.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { UpgradeService } from '../../../proto/gen/upgrade.js';
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
-import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { identityFileIn } from '../../../src/data-directory/member-identity.js';
 import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../../../src/features.js';
 import { MemberTable } from '../../../src/mvcc/tables/member-table.js';
@@ -26,7 +26,7 @@ async function downgraded(names: readonly string[]) {
   }
   for (const name of names) {
     const runtime = cluster.machine(name).runtime();
-    await world.wait(writeEarlierFormat(`/${name}`, runtime, 4), WAIT_MS);
+    await world.wait(writeDowngradedDirectory(`/${name}`, runtime, 4), WAIT_MS);
     const record = await runtime.disk.readFile(identityFileIn(`/${name}`));
     expect(JSON.parse(Buffer.from(record ?? []).toString())).toMatchObject({ format: 4 });
     const { log, state } = await world.wait(openStores(`/${name}/member`, runtime), WAIT_MS);

@@ -1,8 +1,8 @@
 // Lease checkpoints in whole clusters: restarts keep them, and a forced cluster drops them (rule F8).
 
 import { expect, it } from 'vitest';
+import { writeDowngradedDirectory } from '../../../jepsen-lite/old-formats/downgraded-directory.js';
 import { withLimits } from '../../../jepsen-lite/sim/tight-limits.js';
-import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { Scene } from '../backup/lost-quorum-scene.js';
 
 const LIMITS = { leaseCheckpointIntervalMs: 1_000, leaseCheckpointGraceMs: 100 };
@@ -30,7 +30,7 @@ it.each([
   }),
 );
 
-it('a keep-alive at a member that alone ran downgrade-data clears the checkpoints of the others', () =>
+it('a keep-alive at a member whose data alone was downgraded clears the checkpoints of the others', () =>
   withLimits(LIMITS, async () => {
     const scene = await new Scene(1, { partitions: 1 }).fill();
     const { cluster, client } = scene;
@@ -48,7 +48,7 @@ it('a keep-alive at a member that alone ran downgrade-data clears the checkpoint
     cluster.crash('n1', false);
     // From here on no checkpoint is due, so none replaces the one that the downgrade removes.
     await withLimits({ leaseCheckpointIntervalMs: 90_000 }, async () => {
-      await scene.wait(writeEarlierFormat('/n1', cluster.machine('n1').runtime(), 4));
+      await scene.wait(writeDowngradedDirectory('/n1', cluster.machine('n1').runtime(), 4));
       await scene.start('n1', false);
       await lead('n1');
       expect(await scene.wait(client.lease.keepAliveOnce(ID))).toBe(100);

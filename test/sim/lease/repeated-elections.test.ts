@@ -1,9 +1,9 @@
 // Leases under leaders whose terms are shorter than the TTL (docs/design/lease.md).
 
 import { expect, it } from 'vitest';
+import { writeDowngradedDirectory } from '../../../jepsen-lite/old-formats/downgraded-directory.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import type { NodeConfig } from '../../../src/config.js';
-import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { hasCheckpoint } from '../../../src/mvcc/format/lease-checkpoints.js';
 
 /** These have the same home. */
@@ -97,7 +97,7 @@ it('a checkpoint is void after the term of a leader that did not know it', async
   await world.advance(15_000);
   await wait(cluster.node('n1')!.stop());
   cluster.crash('n1', false);
-  await wait(writeEarlierFormat('/n1', cluster.machine('n1').runtime(), 4));
+  await wait(writeDowngradedDirectory('/n1', cluster.machine('n1').runtime(), 4));
   await cluster.startAll();
   await scene.transfer('n1');
   expect(await wait(scene.lessor().keepAlive(LATE))).toBe(100);

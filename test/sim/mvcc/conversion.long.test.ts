@@ -1,6 +1,7 @@
 // The start of members with data of release 0.1.0, and its conversion to segments (docs/design/membership.md).
 
 import { describe, expect, it, vi } from 'vitest';
+import { writeDowngradedDirectory } from '../../../jepsen-lite/old-formats/downgraded-directory.js';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { withLimits } from '../../../jepsen-lite/sim/tight-limits.js';
@@ -11,7 +12,6 @@ import { restore } from '../../../src/backup/restore.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import type { Client } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
-import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { formatOf, readIdentity, writeIdentity } from '../../../src/data-directory/member-identity.js';
 import { CorruptionError, DAMAGE_REMEDY } from '../../../src/errors.js';
 import { NEWEST_CLUSTER_VERSION as NEWEST, OLDEST_CLUSTER_VERSION as OLDEST } from '../../../src/features.js';
@@ -281,7 +281,7 @@ describe('offline tools', () => {
         const { name, dataDir, clusterToken, initialCluster } = scene.cluster.copyOfConfig('n1');
         const options = { name, dataDir, clusterToken, initialCluster, ...OPTIONS };
         await scene.wait(restore(new SnapshotReader('file', file()), options, runtime));
-        if (isDowngraded) await scene.wait(writeEarlierFormat(dataDir, runtime, 4));
+        if (isDowngraded) await scene.wait(writeDowngradedDirectory(dataDir, runtime, 4));
         expect(await scene.stored('n1')).toEqual(isDowngraded ? [4, 'records'] : [7, 'segments']);
         await scene.start('n1');
         expect([await scene.contents(), scene.lines.length > 0]).toEqual([await source.contents(), isDowngraded]);

@@ -1,9 +1,8 @@
 // Writes the version blocks of release 0.1.0, which later releases only read (src/mvcc/compat/records/version-blocks.ts).
 
-import { decodeHistoryRecord } from '../../../src/mvcc/compat/records/history-records.js';
 import { changeKey, decodeChangeRecord } from '../../../src/mvcc/compat/records/version-blocks.js';
 import type { StatePair } from '../../../src/mvcc/format/feed.js';
-import { only, Tag } from '../../../src/mvcc/format/state-records.js';
+import { only, parseHistoryKey, Tag } from '../../../src/mvcc/format/state-records.js';
 import type { StoredChange } from '../../../src/mvcc/history/history-types.js';
 import type { GroupState } from '../../../src/storage/storage-types.js';
 
@@ -48,8 +47,7 @@ export async function packIntoBlocks(state: GroupState, first: number, last: num
   // Such a version is listed in the history record of the version that it replaced.
   let listing: { key: Buffer; record: StatePair } | undefined;
   for (const record of await state.iterate(only(Tag.history)).nextMany(1e9)) {
-    const [entry] = decodeHistoryRecord(record);
-    if (entry === undefined) continue;
+    const entry = { ...parseHistoryKey(record[0]), tombstone: record[1][0] === 1 };
     const position = changeKey(entry.revision, entry.sub);
     if (listing?.key.equals(entry.key) === true && packed.some(([key]) => position.equals(key))) {
       listing.record = [listing.record[0], Buffer.concat([listing.record[1], position.subarray(1)])];

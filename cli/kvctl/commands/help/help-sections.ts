@@ -23,7 +23,7 @@ export const HELP_SECTIONS: readonly HelpSection[] = [
     title: 'BACKUP AND RECOVERY',
     names: ['backup', 'standby', 'partition recover', 'snapshot export', 'decrypt', 'reset-root-password'],
   },
-  { title: 'UPGRADES', names: ['upgrade', 'downgrade-data'] },
+  { title: 'UPGRADES', names: ['upgrade'] },
   { title: 'CERTIFICATES AND LIMITS', names: ['certs', 'limit'] },
   { title: 'PARTITIONS AND REGIONS', names: ['partition', 'routing', 'placement', 'region'] },
   {

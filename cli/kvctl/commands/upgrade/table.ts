@@ -2,7 +2,6 @@
 
 import { atMost, none } from '../../syntax/arguments.js';
 import type { CommandSpec, GroupSpec } from '../../syntax/command-spec.js';
-import { Flag } from '../../syntax/flag.js';
 
 export const UPGRADE_GROUPS: readonly GroupSpec[] = [
   { path: 'downgrade', summary: 'Returns an etcd cluster to its previous minor version', flags: [] },
@@ -14,7 +13,10 @@ const downgrade = (step: 'cancel' | 'enable' | 'validate', summary: string): Com
   usage: `downgrade ${step}${step === 'cancel' ? '' : ' <version>'} [flags]`,
   args: atMost(step === 'cancel' ? 0 : 1, 'too many arguments'),
   summary,
-  description: 'This is for etcd servers. Hexkeep refuses it: use "downgrade-data" on each stopped member instead.',
+  description: [
+    'This is for etcd servers, and Hexkeep refuses it. Until an upgrade is finished, start the members with their previous release.',
+    'Afterwards, restore a snapshot that was saved before the upgrade.',
+  ].join('\n'),
   examples: [`kvctl downgrade ${step}${step === 'cancel' ? '' : ' 3.5'}`],
   flags: [],
   load: async () => (await import('./downgrade.js')).downgrade(step),
@@ -46,15 +48,4 @@ export const UPGRADE_COMMANDS: readonly CommandSpec[] = [
   downgrade('cancel', 'Abandons a downgrade that is in progress'),
   downgrade('enable', 'Prepares the cluster for members of an older version'),
   downgrade('validate', 'Checks whether the cluster can return to a version'),
-  {
-    path: 'downgrade-data',
-    usage: 'downgrade-data --data-dir <dir> [flags]',
-    summary: "Converts a stopped member's data directory for an earlier release",
-    examples: ['kvctl downgrade-data --data-dir=/var/lib/hexkeep --data-format=4'],
-    flags: [
-      new Flag('data-dir', 'string', '', "the member's data directory"),
-      new Flag('data-format', 'int', '2', 'the newest data format that the earlier release reads: 2 or 4'),
-    ],
-    load: async () => (await import('./downgrade-data.js')).downgradeData,
-  },
 ];

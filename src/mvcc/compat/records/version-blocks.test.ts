@@ -15,7 +15,6 @@ import { only, Tag } from '../../format/state-records.js';
 import type { MvccStore } from '../../state-machine.js';
 import { CommandKind } from '../../state-machine-types.js';
 import { convertToRecords } from '../conversion.js';
-import { splitBlocks } from './version-blocks.js';
 
 const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));
@@ -60,7 +59,7 @@ async function seen(store: MvccStore): Promise<unknown[]> {
   return all;
 }
 
-it.each(SEEDS)('blocks are split and converted like single records (%i)', async (seed) => {
+it.each(SEEDS)('blocks are converted like single records (%i)', async (seed) => {
   const random = new SimRandom(seed);
   // Small batches separate the blocks of one flush.
   Object.assign(limits, { rangeBatchKeys: seed % 2 === 0 ? 2 : usual.rangeBatchKeys });
@@ -78,14 +77,6 @@ it.each(SEEDS)('blocks are split and converted like single records (%i)', async 
   const packed = single.copy(new MemoryState());
   for (const [first, last] of flushes) await packIntoBlocks(packed, first, last);
   expect(await blocksIn(packed)).toBeGreaterThan(1);
-
-  const split = packed.copy(new MemoryState());
-  for await (const step of splitBlocks(split)) {
-    const batch = split.batch();
-    step(batch);
-    await split.write(batch);
-  }
-  expect(await split.iterate({}).nextMany(1e9)).toEqual(await single.iterate({}).nextMany(1e9));
 
   const converted = await Replica.on(packed);
   expect([await blocksIn(packed), await seen(converted.store)]).toEqual([0, reads]);

@@ -1,16 +1,14 @@
 // Reads the change records of a state, and the blocks in which release 0.1.0 stores versions that were overwritten before
-// they were flushed. Blocks are no longer written, and are split into single records for a release that does not know them.
+// they were flushed. Blocks are only read.
 //
 //    r revision u64, sub u32     one change
 //    b revision u64, sub u32     [last revision of its flush f64][bytes f64], then [bytes u32][record key][record]...
 
-import { asBuffer, toName } from '../../../bytes.js';
+import { asBuffer } from '../../../bytes.js';
 import { limits } from '../../../limits.js';
-import type { StateBatch } from '../../../storage/storage-types.js';
-import { batches, Feed, type StatePair, unpinnedBatches, type View } from '../../format/feed.js';
+import { batches, Feed, type StatePair, type View } from '../../format/feed.js';
 import { decodeChange, only, POSITION_BYTES, readRevision, Tag, writeRevision } from '../../format/state-records.js';
-import type { HistoryEntry, Position, StoredChange } from '../../history/history-types.js';
-import { lastEntriesUpTo, putHistoryRecord } from './history-records.js';
+import type { StoredChange } from '../../history/history-types.js';
 
 const HEAD_BYTES = 16;
 const CHANGE_HEAD_BYTES = 4 + 1 + POSITION_BYTES;
@@ -70,39 +68,4 @@ export async function* scanRecords(view: View): AsyncGenerator<StatePair[]> {
   } finally {
     await Promise.all([single.close(), blocked.close()]);
   }
-}
-
-type Split = (batch: StateBatch) => void;
-
-/** One history record may list versions in several blocks of a flush, so all blocks of a flush are split together. */
-async function split(view: View, blocks: readonly StatePair[]): Promise<Split> {
-  const changes = blocks.flatMap(([, block]) => changesIn(block));
-  const listed = new Map<string, HistoryEntry>();
-  const nameOf = (key: Uint8Array, { revision, sub }: Position): string => `${revision}.${sub} ${toName(key)}`;
-  for (const change of changes.map(decodeChangeRecord)) {
-    const { key } = change.kv;
-    if (listed.has(nameOf(key, change))) continue;
-    for (const entry of await lastEntriesUpTo(view, key, change)) listed.set(nameOf(key, entry), entry);
-  }
-  return (batch) => {
-    for (const [key] of blocks) batch.del(key);
-    for (const [key, record] of changes) batch.put(key, record);
-    for (const entry of listed.values()) putHistoryRecord(batch, entry.key, entry);
-  };
-}
-
-/** Yields one atomic step for each flush that has blocks. Each replaces blocks by single records. */
-export async function* splitBlocks(view: View): AsyncGenerator<Split> {
-  const endOf = (block: StatePair | undefined): number | undefined => block && asBuffer(block[1]).readDoubleLE(0);
-  let flush: StatePair[] = [];
-  for await (const blocks of unpinnedBatches(view, only(Tag.versionBlock))) {
-    for (const block of blocks) {
-      if (endOf(flush[0]) !== endOf(block)) {
-        if (flush.length > 0) yield await split(view, flush);
-        flush = [];
-      }
-      flush.push(block);
-    }
-  }
-  if (flush.length > 0) yield await split(view, flush);
 }
