@@ -4,11 +4,12 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFailed, onTestFinished } from 'vitest';
-import { RegionalClient, textOf } from '../../src/client/index.js';
+import { UpgradeService } from '../../proto/gen/upgrade.js';
+import { Client, RegionalClient, textOf } from '../../src/client/index.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { KVD, ROOT } from '../support/harness/paths.js';
 import { cleanEnvironment } from '../support/harness/programs.js';
-import { cachedBuild, hasRelease, kvdOf, RELEASE_0_6 } from '../support/harness/release.js';
+import { cachedBuild, hasRelease, kvdOf, RELEASE_0_5, RELEASE_0_6 } from '../support/harness/release.js';
 
 const POLL = { timeout: 30_000, interval: 200 };
 const SIDES = ['standby', 'source'];
@@ -21,9 +22,9 @@ async function kvctl(build: string, { endpoints, folder }: Cluster, ...args: str
 
 const stop = ({ members }: Cluster): Promise<unknown> => Promise.all(members.map((member) => member.stop()));
 
-async function upgrade(cluster: Cluster): Promise<void> {
+async function upgrade(cluster: Cluster, kvd = KVD): Promise<void> {
   await stop(cluster);
-  for (const member of cluster.members) member.kvd = KVD;
+  for (const member of cluster.members) member.kvd = kvd;
   await cluster.startAll();
 }
 
@@ -84,4 +85,38 @@ it.skipIf(!hasRelease(RELEASE_0_6)).each(SIDES)('upgrades the %s first', async (
   await expectCopying(standby);
   await switchOverAndBack();
   expect((await client.kv.prefix('eu/')).kvs.map(({ key }) => textOf(key))).toEqual(written.sort());
+});
+
+it.skipIf(!hasRelease(RELEASE_0_5))('forms a pair with a cluster whose upgrade to 0.6.0 is unfinished', async () => {
+  await using outdated = await Cluster.start({ kind: 'hexkeep', size: 1, kvd: await kvdOf(RELEASE_0_5) });
+  await upgrade(outdated, await kvdOf(RELEASE_0_6));
+  const flags = [`--standby-of=http://${outdated.endpoints[0]}`];
+  await using current = await Cluster.start({ kind: 'hexkeep', size: 1, flags });
+  onTestFailed(() => void process.stderr.write(outdated.logs() + current.logs()));
+  let writes = 0;
+  const expectRoles = async (source: Cluster, standby: Cluster): Promise<void> => {
+    await kvctl(ROOT, source, 'put', `ride/${writes++}`, 'open');
+    const copied = (): Promise<string> =>
+      kvctl(ROOT, standby, 'get', '--prefix', '--consistency=s', '--print-value-only', 'ride/').catch(String);
+    await expect.poll(copied, POLL).toBe('open\n'.repeat(writes));
+    await expect(kvctl(ROOT, standby, 'put', 'ride/stale', '')).rejects.toThrow(/read-only|switched over/);
+  };
+  const bothWays = [
+    [outdated, current],
+    [current, outdated],
+  ] as const;
+
+  await expectRoles(outdated, current);
+  for (const [from, to] of bothWays) {
+    await kvctl(ROOT, to, 'standby', 'switchover', '--require-swap');
+    await expectRoles(to, from);
+  }
+  for (const [from, to] of bothWays) {
+    expect(await kvctl(ROOT, to, 'standby', 'promote', '--force')).toContain('The source has stopped serving');
+    await kvctl(ROOT, from, 'standby', 'rejoin');
+    await expectRoles(to, from);
+  }
+  using operator = new Client({ endpoints: outdated.endpoints });
+  const { clusterVersion } = await operator.call(UpgradeService.status, {}, 'read');
+  expect(clusterVersion).toBe(9);
 });
