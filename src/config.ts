@@ -281,8 +281,6 @@ export const plainAddress = (address: string): string => address.replace(/^::fff
 /** The zone of an IPv6 address in a URL, as in `http://[fe80::1%25eth0]:2380`. Node's URLs cannot have one. */
 const ZONE = /%25[^\]\s]+(?=\]:\d+\/?$)/;
 
-export const hasZone = (url: string): boolean => ZONE.test(url);
-
 /** Whether the URL names a Unix socket, an IP address or a possible host name. */
 export const hasValidHost = (url: string): boolean =>
   socketPathOf(url) !== undefined || URL.canParse(url.replace(ZONE, ''));

@@ -86,7 +86,6 @@ folders:
     files:
       drills: { minutes: 6, idle: true }
       prometheus: { minutes: 1 }
-      tracing-upgrade: { minutes: 0.5 }
   procedures:
     group: faults
     needs: [etcd, etcdctl, ip, nft, cc, openssl]

@@ -2570,7 +2570,6 @@ export interface PeerReply {
   error: string;
   body: Uint8Array;
   retryAfterMs: number;
-  term: number;
 }
 
 /** PeerReply as input to the encoder: omitted fields have their zero value. */
@@ -2580,14 +2579,13 @@ export interface PeerReplyInit {
   error?: string | undefined;
   body?: Uint8Array | undefined;
   retryAfterMs?: number | undefined;
-  term?: number | undefined;
 }
 
 export const PeerReply: Codec<PeerReply, PeerReplyInit> = {
   name: 'hexkeep.peer.v1.PeerReply',
-  fields: { id: 'number', code: 'number', error: 'string', body: 'bytes', retryAfterMs: 'number', term: 'number' },
+  fields: { id: 'number', code: 'number', error: 'string', body: 'bytes', retryAfterMs: 'number' },
   empty(): PeerReply {
-    return { id: 0, code: 0, error: '', body: EMPTY, retryAfterMs: 0, term: 0 };
+    return { id: 0, code: 0, error: '', body: EMPTY, retryAfterMs: 0 };
   },
   encodeTo(m: PeerReplyInit, w: Writer): Writer {
     if (m.id !== undefined && m.id !== 0) writeNumber(w.uint32(8), m.id);
@@ -2595,7 +2593,6 @@ export const PeerReply: Codec<PeerReply, PeerReplyInit> = {
     if (m.error !== undefined && m.error.length > 0) w.uint32(26).string(m.error);
     if (m.body !== undefined && m.body.length > 0) w.uint32(34).bytes(m.body);
     if (m.retryAfterMs !== undefined && m.retryAfterMs !== 0) writeNumber(w.uint32(40), m.retryAfterMs);
-    if (m.term !== undefined && m.term !== 0) writeNumber(w.uint32(48), m.term);
     return w;
   },
   encode(m: PeerReplyInit): Uint8Array {
@@ -2625,11 +2622,8 @@ export const PeerReply: Codec<PeerReply, PeerReplyInit> = {
         case 40:
           m.retryAfterMs = readUint64(r);
           break;
-        case 48:
-          m.term = readUint64(r);
-          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.PeerReply');

@@ -10,7 +10,6 @@ export interface Submit {
   waitMs: number;
   fence: number;
   trace: PeerTrace | undefined;
-  servesDeferredReads: boolean;
 }
 
 /** Submit as input to the encoder: omitted fields have their zero value. */
@@ -20,14 +19,13 @@ export interface SubmitInit {
   waitMs?: number | undefined;
   fence?: number | undefined;
   trace?: PeerTraceInit | undefined;
-  servesDeferredReads?: boolean | undefined;
 }
 
 export const Submit: Codec<Submit, SubmitInit> = {
   name: 'hexkeep.remote.v1.Submit',
-  fields: { kind: 'number', payload: 'bytes', waitMs: 'number', fence: 'number', trace: () => PeerTrace, servesDeferredReads: 'bool' },
+  fields: { kind: 'number', payload: 'bytes', waitMs: 'number', fence: 'number', trace: () => PeerTrace },
   empty(): Submit {
-    return { kind: 0, payload: EMPTY, waitMs: 0, fence: 0, trace: undefined, servesDeferredReads: false };
+    return { kind: 0, payload: EMPTY, waitMs: 0, fence: 0, trace: undefined };
   },
   encodeTo(m: SubmitInit, w: Writer): Writer {
     if (m.kind !== undefined && m.kind !== 0) w.uint32(8).uint32(m.kind);
@@ -35,7 +33,6 @@ export const Submit: Codec<Submit, SubmitInit> = {
     if (m.waitMs !== undefined && m.waitMs !== 0) writeNumber(w.uint32(24), m.waitMs);
     if (m.fence !== undefined && m.fence !== 0) writeNumber(w.uint32(32), m.fence);
     if (m.trace !== undefined) PeerTrace.encodeTo(m.trace, w.uint32(42).fork()).ldelim();
-    if (m.servesDeferredReads === true) w.uint32(48).bool(m.servesDeferredReads);
     return w;
   },
   encode(m: SubmitInit): Uint8Array {
@@ -65,11 +62,8 @@ export const Submit: Codec<Submit, SubmitInit> = {
         case 42:
           m.trace = PeerTrace.decodeFrom(r, r.uint32() + r.pos);
           break;
-        case 48:
-          m.servesDeferredReads = r.bool();
-          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.Submit');
@@ -436,7 +430,6 @@ export interface ReadRange {
   at: number;
   known: number;
   cursor: number;
-  streams: boolean;
   abandons: boolean;
 }
 
@@ -446,22 +439,20 @@ export interface ReadRangeInit {
   at?: number | undefined;
   known?: number | undefined;
   cursor?: number | undefined;
-  streams?: boolean | undefined;
   abandons?: boolean | undefined;
 }
 
 export const ReadRange: Codec<ReadRange, ReadRangeInit> = {
   name: 'hexkeep.remote.v1.ReadRange',
-  fields: { request: () => RangeRequest, at: 'number', known: 'number', cursor: 'number', streams: 'bool', abandons: 'bool' },
+  fields: { request: () => RangeRequest, at: 'number', known: 'number', cursor: 'number', abandons: 'bool' },
   empty(): ReadRange {
-    return { request: undefined, at: 0, known: 0, cursor: 0, streams: false, abandons: false };
+    return { request: undefined, at: 0, known: 0, cursor: 0, abandons: false };
   },
   encodeTo(m: ReadRangeInit, w: Writer): Writer {
     if (m.request !== undefined) RangeRequest.encodeTo(m.request, w.uint32(10).fork()).ldelim();
     if (m.at !== undefined && m.at !== 0) writeNumber(w.uint32(16), m.at);
     if (m.known !== undefined && m.known !== 0) writeNumber(w.uint32(24), m.known);
     if (m.cursor !== undefined && m.cursor !== 0) writeNumber(w.uint32(32), m.cursor);
-    if (m.streams === true) w.uint32(40).bool(m.streams);
     if (m.abandons === true) w.uint32(48).bool(m.abandons);
     return w;
   },
@@ -489,14 +480,11 @@ export const ReadRange: Codec<ReadRange, ReadRangeInit> = {
         case 32:
           m.cursor = readUint64(r);
           break;
-        case 40:
-          m.streams = r.bool();
-          break;
         case 48:
           m.abandons = r.bool();
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.ReadRange');

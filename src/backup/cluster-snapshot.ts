@@ -74,8 +74,7 @@ const headOf = (heads: readonly SnapshotHead[]): SnapshotHead => ({
   ...(heads[0] as SnapshotHead),
   compactRevision: Math.max(...heads.map((head) => head.compactRevision)),
   removedRevision: Math.min(...heads.map((head) => head.removedRevision)),
-  // A member of a release before 0.4.0 sends no size. [compat:peer]
-  sizes: heads.every(({ sizes }) => sizes.length > 0) ? heads.flatMap(({ sizes }) => sizes) : [],
+  sizes: heads.flatMap(({ sizes }) => sizes),
 });
 
 /** One partition's part of the snapshot, read record by record. */

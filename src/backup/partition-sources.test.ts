@@ -149,12 +149,6 @@ describe('a snapshot part from another node', () => {
     expect(await wait(read()).then(keysOf, (error: Error) => error.message)).toEqual(expected);
   });
 
-  it('is complete if the leader responds to a renewal with a block, as release 0.3.0 does', async () => {
-    const { store, handler } = leaders[0]!;
-    leaders = [{ store, handler: (body) => handler(ReadPart.encode({ ...ReadPart.decode(body), onlyRenews: false })) }];
-    expect(keysOf(await wait(read(limits.requestTimeoutMs)))).toEqual(ALL);
-  });
-
   it('fails if the revision is compacted or there is no leader for a long time', async () => {
     before = () => {
       throw errors.timeout();

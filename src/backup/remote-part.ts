@@ -128,11 +128,8 @@ class Transfer {
   constructor(group: GroupHandle, revision: number, timers: Timers) {
     this.#group = group;
     this.#revision = revision;
-    // A release before 0.4.0 responds to a renewal with the next block, so the queue needs a bound. [compat:peer]
-    this.#timer = timers.every(limits.requestTimeoutMs / 4, () =>
-      this.#request(limits.snapshotPartQueueBytesMax, true),
-    );
-    this.#request(limits.snapshotPartAheadBytes);
+    this.#timer = timers.every(limits.requestTimeoutMs / 4, () => this.#request(true));
+    this.#readAhead();
   }
 
   async filled(): Promise<void> {
@@ -144,7 +141,7 @@ class Transfer {
     while (this.#queue.length === 0 && this.#pending !== undefined) await this.#pending;
     const first = this.#queue.shift();
     this.#queuedBytes -= first?.bytes ?? 0;
-    this.#request(limits.snapshotPartAheadBytes);
+    this.#readAhead();
     return first?.block;
   }
 
@@ -153,8 +150,12 @@ class Transfer {
     this.#timer.cancel();
   }
 
-  #request(queuedBytesMax: number, onlyRenews = false): void {
-    if (this.#isOver || this.#pending !== undefined || this.#queuedBytes >= queuedBytesMax) return;
+  #readAhead(): void {
+    if (this.#queuedBytes < limits.snapshotPartAheadBytes) this.#request(false);
+  }
+
+  #request(onlyRenews: boolean): void {
+    if (this.#isOver || this.#pending !== undefined) return;
     const request = ReadPart.encode({ revision: this.#revision, cursor: this.#cursor, onlyRenews });
     // Never retry this request: it advances the cursor, so a repeat would skip a block.
     this.#pending = this.#group
@@ -176,6 +177,6 @@ class Transfer {
     }
     [this.#cursor, this.#member, this.#pending] = [cursor, memberId, undefined];
     if (cursor === 0) this.close();
-    this.#request(limits.snapshotPartAheadBytes);
+    this.#readAhead();
   }
 }

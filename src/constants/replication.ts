@@ -41,8 +41,6 @@ export const replicationLimits = {
   snapshotsForClientsMax: fixed(4, CONTRACT),
   /** Bytes that a cluster snapshot reads ahead in each partition without a local replica. */
   snapshotPartAheadBytes: local(MiB, [50, 5_000]),
-  /** With this many unread bytes of such a partition, the snapshot lets its cursor expire. */
-  snapshotPartQueueBytesMax: fixed(16 * MiB, 'Only a leader of an earlier release fills the queue.'),
   /** Leases or key changes in one block of a cluster snapshot. A block also ends at `snapshotChunkBytes`. */
   snapshotBlockRecords: local(500, [1, 5]),
 

@@ -3,6 +3,7 @@
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { IDLE_NODE } from '../../jepsen-lite/sim/idle-parts.js';
 import { Frame } from '../../proto/gen/peer.js';
+import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import { closeServed, serve, unary } from '../../test/support/listener.js';
 import type { Channel } from '../client/base/environment.js';
 import { grpcEnvironment } from '../client/connection/grpc-environment.js';
@@ -88,7 +89,7 @@ describe('a retry delay', () => {
       beatFor: () => ({}),
       wantsFlush: () => {},
     });
-    peer.attach(link as unknown as Link);
+    peer.attach(link as unknown as Link, { clock: new Scheduler().host().runtime.clock, silenceMs: 1_000 });
     let received: unknown;
     peer.call(1, 1, 1, new Uint8Array(), (error) => {
       received = error;

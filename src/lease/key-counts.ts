@@ -33,7 +33,7 @@ export class KeyCounts {
     try {
       return (await within(asked, limits.leasePartitionWaitMs, this.#timers))[0];
     } catch (error) {
-      // The response of releases up to 0.5.0 has no counts. [compat:peer]
+      // Another error does not show that the partition is unreachable, and the count only paces the revocation.
       return errors.timeout.is(error) ? undefined : 0;
     }
   }

@@ -412,7 +412,7 @@ describe('the keys of leases in another partition', () => {
       expect(leader(2).store.current.size).toBe(0);
     }));
 
-  it('are deleted if its leader runs a release that does not count them', async () => {
+  it('are deleted if its leader fails to count them', async () => {
     Object.defineProperty(world.nodes[0]!.member(2).group, 'isHere', { value: false });
     const settle = vi.fn(() => Buffer.alloc(0));
     leader(2).group.setLeaderHandler(PeerMethod.leaseSettle, settle);

@@ -160,11 +160,6 @@ export class MembershipWatcher {
       const [theirs, ours] = [query.clusterId.toString(16), clusterId.toString(16)];
       return { refused: `cluster ID mismatch: this is cluster ${ours}, the requesting node belongs to ${theirs}` };
     }
-    if (grows && !query.knowsGrowing) {
-      return {
-        refused: "the cluster was started with --partitions auto, which the requesting node's version does not support",
-      };
-    }
     const all = [...members.values()].map((m) => ({ memberId: m.ID, peerUrls: m.peerURLs }));
     const known = { clusterId, partitions, grows, members: all };
     if (query.memberId !== 0n) return { ...known, memberId: query.memberId, removed: removed.has(query.memberId) };

@@ -12,7 +12,7 @@ import type { DiskMonitor, StoreName } from '../storage/disk-monitor.js';
 import { Probation } from './leadership/probation.js';
 import type { Liveness } from './quiescence/liveness.js';
 
-/** A node reports its flags and, above them, DiskMonitor.worstSyncMs. Release 0.2.0 reports only the flags. [compat:peer] */
+/** A node reports its flags and, above them, DiskMonitor.worstSyncMs. */
 const FLAG_BITS = 8;
 
 /** The sync time in a node's report. */

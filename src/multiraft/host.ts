@@ -401,8 +401,7 @@ export class MultiRaft implements GroupHost<Group> {
   }
 
   #beatFor(liveness: Liveness): BeatInit {
-    const leaving = this.leaving || this.links.declinesLeadershipFrom(liveness);
-    const beat = liveness.beat(this.leading, leaving, this.busy, this.disks.state);
+    const beat = liveness.beat(this.leading, this.leaving, this.busy, this.disks.state);
     const report = this.space?.recent;
     const space = report === liveness.sentSpace ? undefined : report;
     liveness.sentSpace = report;

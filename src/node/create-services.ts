@@ -229,7 +229,7 @@ function createPlacement(
   register(new RuleChanges({ groups, system, runtime, jobs, mover, creator, space }));
   const splits = grows && config.autoSplit !== false && creator !== undefined && driver !== undefined;
   const growth = splits ? new Growth({ router, creator, driver, self, runtime, jobs, isConnected }) : undefined;
-  new SpaceAlarm({ router, space, driver, jobs, logger: runtime.logger });
+  new SpaceAlarm({ router, space, jobs, logger: runtime.logger });
   return { space, placement, growth };
 }
 

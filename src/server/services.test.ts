@@ -155,6 +155,11 @@ describe('Cluster', () => {
     ]);
   });
 
+  it('accepts a peer URL with the zone of an IPv6 address', async () => {
+    const peerURLs = ['http://[fe80::1%25eth0]:2380'];
+    expect((await call.unary('/etcdserverpb.Cluster/MemberAdd', { peerURLs })).member).toMatchObject({ peerURLs });
+  });
+
   it.each([
     [],
     ['a:1'],
@@ -166,7 +171,6 @@ describe('Cluster', () => {
     ['http://10.0.0.256:2380'],
     ['http://fd00::1:2380'],
     ['http://a b:2380'],
-    ['http://[fe80::1%25eth0]:2380'],
     ['http://a:1', 'http://a:1'],
   ])('refuses the peer URLs %s', async (...peerURLs) => {
     const refusal = '3 etcdserver: given member URLs are invalid';

@@ -20,13 +20,9 @@ interface LinkedPeer {
   beat(isPatient: boolean): void;
 }
 
-interface LinkedGroup extends Pick<GroupHandle, 'id' | 'leadership' | 'isHere'> {
-  readonly voters: readonly NodeId[];
-}
-
 export interface ConnectivityHost {
   readonly self: NodeId;
-  readonly groups: Iterable<LinkedGroup>;
+  readonly groups: Iterable<Pick<GroupHandle, 'id' | 'leadership'>>;
   readonly peers: Iterable<LinkedPeer>;
   readonly beatsPerElection: number;
   readonly isSinglePartition: boolean;
@@ -52,8 +48,6 @@ class LinkHistory {
 const isHeard = (peer: LinkedPeer): boolean => peer.up && peer.liveness.liveTicks > 0;
 const reportOf = (peer: LinkedPeer | undefined): LinkReport | undefined =>
   peer !== undefined && isHeard(peer) ? peer.liveness.links : undefined;
-/** Releases before 0.3.0 send node heartbeats without a report. */
-const isEarlierRelease = (peer: LinkedPeer): boolean => isHeard(peer) && peer.liveness.links === undefined;
 
 export class Connectivity {
   /** The highest `cutBeats` of this node's links that are cut now. */
@@ -87,7 +81,7 @@ export class Connectivity {
     const { beatsPerElection, runtime } = this.#host;
     const link = this.#histories.get(id) ?? new LinkHistory(beatsPerElection);
     this.#histories.set(id, link);
-    const isCut = !up && (this.#isReachedByOthers(id) || this.#seemsToRun(id, link));
+    const isCut = !up && this.#isReachedByOthers(id);
     const cutBeatsMax = limits.linkSoleLeaderElections * beatsPerElection;
     link.isCut = isCut;
     link.cutBeats = isCut ? Math.min(cutBeatsMax, link.cutBeats + 1) : Math.max(0, link.cutBeats - 1);
@@ -106,22 +100,6 @@ export class Connectivity {
     return [...this.#host.peers].some((peer) => reportOf(peer)?.reached.includes(id));
   }
 
-  /**
-   * Members of a release before 0.3.0 do not report whom they reach. But if a connected quorum elects no leader, it
-   * follows one that this node does not reach. That sign ends when the leader moves, so the link then stays cut until
-   * it is up. [compat:peer]
-   */
-  #seemsToRun(id: NodeId, link: LinkHistory): boolean {
-    const heard = [...this.#host.peers].filter(isHeard);
-    if (heard.length === 0 || !heard.every(isEarlierRelease)) return false;
-    const hasHiddenLeader = ({ isHere, leadership, voters }: LinkedGroup): boolean =>
-      isHere &&
-      leadership.leader === NO_NODE &&
-      voters.includes(id) &&
-      2 * voters.filter((voter) => this.#reaches(voter)).length > voters.length;
-    return link.probation.isActive || [...this.#host.groups].some(hasHiddenLeader);
-  }
-
   #reaches(id: NodeId): boolean {
     return id === this.#host.self || this.#host.peer(id)?.up === true;
   }
@@ -138,12 +116,7 @@ export class Connectivity {
     };
   }
 
-  /** Whether this node must decline all leadership from a peer, whose release would not understand its report. */
-  declinesLeadershipFrom(peer: Pick<Liveness, 'links'>): boolean {
-    return peer.links === undefined && this.#own.unreliable.length > 0;
-  }
-
-  /** The other ends of the links of `node` that either end lists. One end suffices, since the other may not report. */
+  /** The other ends of the links of `node` that either end lists. One end suffices, since the report of the other may not arrive. */
   #listed(node: NodeId, list: 'unreached' | 'unreliable'): NodeId[] {
     const host = this.#host;
     if (node === host.self) return [...this.#own[list]];

@@ -9,7 +9,7 @@ function candidates(role: Role, leader: NodeId): NodeId[] {
   for (const self of voters) {
     const raft = { role, leader, campaign: () => void stood.push(self) };
     const parts = { id: 5, preVote: true, raft, store: { confState: { voters } } };
-    new FirstElection(parts, { self, peer: () => ({ up: true, reportsUptime: true }), coldSeconds: () => 0 }).stand();
+    new FirstElection(parts, { self, peer: () => ({ up: true }), coldSeconds: () => 0 }).stand();
   }
   return stood;
 }
@@ -22,14 +22,3 @@ it.each<[string, Role, NodeId, NodeId[]]>([
 ])('the first election of a group: %s', (_, role, leader, expected) => {
   expect(candidates(role, leader)).toEqual(expected);
 });
-
-it.each([true, false])(
-  'a voter takes a later turn for being cold only if all report their uptime: %s',
-  (reportsUptime) => {
-    const raft = { role: 'follower' as const, leader: NO_NODE, campaign: () => {} };
-    const parts = { id: 0, preVote: true, raft, store: { confState: { voters: [1n, 2n, 3n] } } };
-    const peer = (id: NodeId) => (id === 2n ? { up: true, reportsUptime } : undefined);
-    const { candidacy } = new FirstElection(parts, { self: 1n, peer, coldSeconds: () => 5 });
-    expect(candidacy.isCold(1n)).toBe(reportsUptime);
-  },
-);

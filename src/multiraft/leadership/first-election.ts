@@ -14,7 +14,7 @@ export interface FirstElectionParts {
 
 interface Host {
   readonly self: NodeId;
-  peer(id: NodeId): { readonly up: boolean; readonly reportsUptime: boolean } | undefined;
+  peer(id: NodeId): { readonly up: boolean } | undefined;
   coldSeconds(node: NodeId): number;
 }
 
@@ -35,9 +35,7 @@ export class FirstElection {
   get candidacy(): Candidacy {
     const { id, candidacyNumber: group = id } = this.#parts;
     const isUp = (node: NodeId): boolean => this.#host.peer(node)?.up === true;
-    // Release 0.4.0 and earlier ignore uptimes, and two voters that took the same turn would split the vote. [compat:peer]
-    const isAgreed = this.#voters.every((node) => !isUp(node) || this.#host.peer(node)?.reportsUptime);
-    const isCold = (node: NodeId): boolean => isAgreed && this.#host.coldSeconds(node) > 0;
+    const isCold = (node: NodeId): boolean => this.#host.coldSeconds(node) > 0;
     return { group, self: this.#host.self, voters: this.#voters, isUp, isCold };
   }
 

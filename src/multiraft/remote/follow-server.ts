@@ -158,7 +158,7 @@ export class FollowServer {
   }
 
   /** Waits for events after `from`, or until `want` is closed. */
-  async #nextEvents({ feed, from, want, omitsLarge }: Follow, isAtFollower: boolean): Promise<Stretch> {
+  async #nextEvents({ feed, from, want }: Follow, isAtFollower: boolean): Promise<Stretch> {
     const { group, closedRevision, timers } = this.#options;
     let closed = group.store.revision;
     if (closed <= from && want > from) closed = await closedRevision(want);
@@ -168,9 +168,8 @@ export class FollowServer {
       closed = Math.max(from, group.store.revision);
     }
     const recent = this.#recent.between(from, closed);
-    if (recent !== undefined && (omitsLarge || !recent.some(({ isOmitted }) => isOmitted)))
-      return { batches: recent, covered: closed };
-    const read = { from: from + 1, to: closed, eventsMax: limits.watchCatchUpEvents, prevKv: true, omitsLarge };
+    if (recent !== undefined) return { batches: recent, covered: closed };
+    const read = { from: from + 1, to: closed, eventsMax: limits.watchCatchUpEvents, prevKv: true };
     return stretchOf(group, read, this.kept.pinFor(read.from));
   }
 

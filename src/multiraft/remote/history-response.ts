@@ -14,10 +14,10 @@ import type { GroupHandle } from '../group-handle.js';
 /** Reads the first `eventsMax` events of [from, to], in whole revisions. Throws compacted. */
 export async function stretchOf(
   { store }: GroupHandle,
-  { from, to, eventsMax, prevKv, omitsLarge }: Omit<ReadHistory, 'isPage' | 'fromSub' | 'ranges'>,
+  { from, to, eventsMax, prevKv }: Pick<ReadHistory, 'from' | 'to' | 'eventsMax' | 'prevKv'>,
   pin: HistoryPin | undefined,
 ): Promise<Stretch> {
-  const batches = await store.history(from, to, eventsMax, prevKv, omitsLarge, pin);
+  const batches = await store.history(from, to, eventsMax, prevKv, true, pin);
   return { batches, covered: coveredBy(batches, to, eventsMax) };
 }
 

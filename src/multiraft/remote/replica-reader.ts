@@ -135,8 +135,7 @@ export class ReplicaReader implements GroupReader {
     const call = async (body: Uint8Array, keeper?: NodeId): Promise<RangePart> =>
       RangePart.decode(await this.#group.callLeader(PeerMethod.readRange, body, limits.requestTimeoutMs, { keeper }));
     const kvs: KeyValue[] = [];
-    // Without `streams`, a leader of release 0.2.0 or 0.3.0 would read the whole range at once. [compat:peer]
-    let part = await call(ReadRange.encode({ request, at, known: this.#seen.revision, streams: true }));
+    let part = await call(ReadRange.encode({ request, at, known: this.#seen.revision }));
     const { memberId } = part;
     for (;;) {
       try {

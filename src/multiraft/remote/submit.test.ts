@@ -58,7 +58,7 @@ describe('commands for a partition without a local replica', () => {
     expect(outcomesOf((await call(request)) as Uint8Array, 1)).toEqual([applied(7)]);
   });
 
-  it('report errors under the names that release 0.1.0 acts on', async () => {
+  it('report errors under the names that release 0.6.0 acts on', async () => {
     const call = leader(async (payload) => {
       if (payload === 'b') throw errors.replicaGone();
       return { ...applied(7), error: errors.misrouted() };

@@ -111,8 +111,6 @@ export function submitted(batch: readonly SubmitInit[]): readonly [method: PeerM
     waitMs,
     fence,
     trace,
-    // Without this, a leader of release 0.2.0 or 0.3.0 would serve the deferred reads. [compat:peer]
-    servesDeferredReads: true,
   }));
   const [first] = commands;
   if (first !== undefined && commands.length === 1) return [PeerMethod.submit, Submit.encode(first)];

@@ -3,7 +3,7 @@
 // Either side dials, but the member with the smaller ID always sends the first Hello; the other invites it to. It
 // numbers these handshakes, and both sides use the connection with the highest number, so simultaneous dials converge.
 
-import type { Frame, Hello, PeerLineageInit, Resumption } from '../../../proto/gen/peer.js';
+import type { Frame, PeerLineageInit, Resumption } from '../../../proto/gen/peer.js';
 import type { Link, Runtime } from '../../runtime/ports.js';
 import { type Connection, MALFORMED } from './connection.js';
 import { Dialer, type DialResultFn, ROUTINE_CHECK_MS } from './dialer.js';
@@ -25,6 +25,7 @@ export const UNPROVEN = 'the cluster has a login, and the connection has no proo
 const SUPERSEDED = 'a newer connection replaced it';
 const UNACKNOWLEDGED = 'it acknowledges no messages';
 const NOT_INVITED = 'it responds, but opens no stream: read its log, and check the peer URLs of both members';
+const NO_STREAM = 'its Hello names no stream';
 
 export interface ConnectorHost {
   readonly runtime: Runtime;
@@ -175,7 +176,7 @@ export class Connector {
   #closed(reason: string): void {
     const { stream } = this.peer;
     this.#takeConnection();
-    if (stream?.isResumable !== true || reason === MALFORMED) return this.end(reason);
+    if (stream === undefined || reason === MALFORMED) return this.end(reason);
     stream.disconnect();
     this.#host.outages.reconnecting(this.peer.id, reason);
     this.#dialer.redial();
@@ -187,7 +188,7 @@ export class Connector {
     const { stream, up } = peer;
     if (stream === undefined) return;
     const connection = this.#takeConnection();
-    if (stream.isResumable) connection?.send({ closing: true });
+    connection?.send({ closing: true });
     connection?.close(reason);
     this.#reassembly = new Reassembly();
     peer.detach();
@@ -223,7 +224,7 @@ export class Connector {
     connection.address = address;
     connection.onClose = (reason) => {
       outages.failed(this.peer.id, address, reason);
-      // Only now is it known that a peer which knows no challenges cannot be dialed either. [compat:peer]
+      // Only now is it known that a peer of 0.6.0, which knows no challenges, cannot be dialed either. [compat:peer]
       if (this.peer.isUnproven) handshakes.warnOfUnproven(this.peer.id);
       done(reason);
     };
@@ -285,9 +286,10 @@ export class Connector {
       const isStale = handshake < this.#agreed.handshake || stream < this.#lowestStream;
       if (isStale || this.#isClosed) return connection.close(SUPERSEDED);
       if (!handshakes.admit(connection, frame, peer)) return;
+      if (frame.hello?.resumption === undefined) return connection.closeMalformed(NO_STREAM);
       // This member's lineage (bootstrap and data directory IDs) may have changed since the Hello was sent.
       this.sendLineage(connection);
-      this.#adopt(connection, frame.hello, { instanceId, handshake, stream }, hasDialed);
+      this.#adopt(connection, { instanceId, handshake, stream }, hasDialed);
     };
     handshakes.sendHello(connection, peer.id, { instanceId, handshake, stream: this.#lowestStream });
   }
@@ -307,19 +309,19 @@ export class Connector {
     // Closing at once would look like a dead process.
     if (this.#isClosed || (isKnown && request.handshake <= agreed.handshake)) return connection.linger(SUPERSEDED);
     if (!handshakes.admit(connection, frame, peer)) return;
-    if (this.#requests && request !== undefined) return connection.closeMalformed('its Hello was not requested');
-    const resumes = isKnown && peer.stream?.isResumable === true && agreed.stream >= request.stream;
-    const response = request && { ...request, stream: resumes ? agreed.stream : request.handshake };
+    if (request === undefined) return connection.closeMalformed(NO_STREAM);
+    if (this.#requests) return connection.closeMalformed('its Hello was not requested');
+    const resumes = isKnown && peer.stream !== undefined && agreed.stream >= request.stream;
+    const response = { ...request, stream: resumes ? agreed.stream : request.handshake };
     handshakes.sendHello(connection, peer.id, response);
-    this.#adopt(connection, frame.hello, response ?? agreed, hasDialed);
+    this.#adopt(connection, response, hasDialed);
   }
 
-  #adopt(connection: Connection, hello: Hello | undefined, agreed: Resumption, hasDialed: boolean): void {
+  #adopt(connection: Connection, agreed: Resumption, hasDialed: boolean): void {
     const { peer } = this;
     const { runtime, silenceMs } = this.#host;
-    const isResumable = hello?.resumption !== undefined;
     const isSame = agreed.instanceId === this.#agreed.instanceId && agreed.stream === this.#agreed.stream;
-    if (!isResumable || !isSame) this.end('it began a new stream');
+    if (!isSame) this.end('it began a new stream');
     // The requester switches last, so only it can close the old connection without causing another dial.
     if (this.#requests) this.#takeConnection()?.close(SUPERSEDED);
     else this.#takeConnection()?.linger(SUPERSEDED);
@@ -327,16 +329,16 @@ export class Connector {
     this.#isRefused = false;
     peer.isUnproven = false;
     this.#use(connection);
-    if (hasDialed || !isResumable) this.#stopDialing();
+    if (hasDialed) this.#stopDialing();
     else {
       // The process was running when that dial failed, and the next reset may come before the check.
       if (peer.stream !== undefined) peer.dialError ??= this.#dialer.lastError;
       // For the same reason, a dial that the peer's has overtaken is repeated as a check at once.
       this.#dialer.checkLater(peer.stream !== undefined && peer.dialError === undefined ? 0 : undefined);
     }
-    if (isResumable) connection.link.setSilenceTimeout?.(SILENCE.end * silenceMs);
+    connection.link.setSilenceTimeout?.(SILENCE.end * silenceMs);
     if (peer.stream === undefined) {
-      peer.attach(connection.link, isResumable ? { clock: runtime.clock, silenceMs } : undefined);
+      peer.attach(connection.link, { clock: runtime.clock, silenceMs });
       return this.#host.changed(peer, '');
     }
     peer.reconnects++;

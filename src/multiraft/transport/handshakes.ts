@@ -126,10 +126,7 @@ export class Handshakes {
     peer.lineage = lineage;
     const { clock } = this.#runtime;
     if (peer.startedMs !== hello.startedMs) peer.firstSeenMs = clock.monotonicMs();
-    peer.reportsUptime = hello.uptimeMs > 0;
-    // Release 0.4.0 and earlier report only the time of their start. [compat:peer]
-    const uptimeMs = peer.reportsUptime ? hello.uptimeMs - 1 : clock.wallMs() - hello.startedMs;
-    peer.runsSinceMs = Math.min(peer.firstSeenMs, clock.monotonicMs() - uptimeMs);
+    peer.runsSinceMs = Math.min(peer.firstSeenMs, clock.monotonicMs() - (hello.uptimeMs - 1));
     peer.startedMs = hello.startedMs;
     peer.release = hello.serverVersion;
     peer.finishAfterMs = hello.upgradeFinishAfterMs;

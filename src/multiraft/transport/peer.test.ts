@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Frame, type PeerCall } from '../../../proto/gen/peer.js';
+import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { errors } from '../../errors.js';
 import { message } from '../../raft/message.js';
 import { MessageType } from '../../raft/raft-types.js';
@@ -31,6 +32,7 @@ function setup(): { peer: Peer; calls: PeerCall[]; beats: GroupMessage[] } {
   return { peer: new Peer(2n, 1n, 40, events), calls, beats };
 }
 
+const TIMING = { clock: new Scheduler().host().runtime.clock, silenceMs: 1_000 };
 const body = Buffer.from('x');
 const frameWith = (call: { id: number }): Frame =>
   Frame.decode(Frame.encode({ calls: [{ ...call, group: 1, method: 1, term: 1, body }] }));
@@ -39,7 +41,7 @@ describe('requests between two nodes', () => {
   it('get their response on the stream on which they arrived', () => {
     const { peer, calls } = setup();
     const link = new FakeLink();
-    peer.attach(link);
+    peer.attach(link, TIMING);
     peer.receive(frameWith({ id: 5 }), 1);
     peer.replier(calls[0]?.id ?? 0)(undefined, body);
     peer.flush();
@@ -48,21 +50,21 @@ describe('requests between two nodes', () => {
 
   it('get no response on a later stream, where a restarted peer may reuse the request ID', () => {
     const { peer } = setup();
-    peer.attach(new FakeLink());
+    peer.attach(new FakeLink(), TIMING);
     peer.receive(frameWith({ id: 5 }), 1);
     const reply = peer.replier(5);
     peer.detach();
     const next = new FakeLink();
-    peer.attach(next);
+    peer.attach(next, TIMING);
     reply(undefined, body);
     peer.flush();
     expect(next.sent).toEqual([]);
   });
 
-  it('report errors under the names that release 0.1.0 acts on', () => {
+  it('report errors under the names that release 0.6.0 acts on', () => {
     const { peer } = setup();
     const link = new FakeLink();
-    peer.attach(link);
+    peer.attach(link, TIMING);
     peer.replier(5)(errors.replicaGone());
     peer.flush();
     expect(link.sent[0]?.replies).toMatchObject([
@@ -72,7 +74,7 @@ describe('requests between two nodes', () => {
 
   it('fail with connectionLost when their stream ends', () => {
     const { peer } = setup();
-    peer.attach(new FakeLink());
+    peer.attach(new FakeLink(), TIMING);
     const responses: unknown[] = [];
     peer.call(1, 1, 1, body, (error) => responses.push(error));
     peer.detach();
@@ -84,7 +86,7 @@ describe('heartbeats between two nodes', () => {
   it('share one frame for all groups, with a node heartbeat that reflects the state after them', () => {
     const { peer, beats } = setup();
     const link = new FakeLink();
-    peer.attach(link);
+    peer.attach(link, TIMING);
     peer.beat();
     for (const group of [1, 2, 3]) {
       peer.sendRaft(group, message(MessageType.heartbeat, 2n, 5, { commit: 9, context: 4 }), 0);
@@ -114,7 +116,7 @@ describe('heartbeats between two nodes', () => {
   it('wait briefly for another frame if they are not urgent', () => {
     const { peer } = setup();
     const link = new FakeLink();
-    peer.attach(link);
+    peer.attach(link, TIMING);
     const sent = (): boolean[] => link.sent.splice(0).map((frame) => frame.beat !== undefined);
     peer.beat(true);
     peer.replier(5)(undefined, body, true);

@@ -17,7 +17,7 @@ import { type Message, MessageType, type NodeId } from '../../raft/raft-types.js
 import type { Clock, Link } from '../../runtime/ports.js';
 import { Liveness } from '../quiescence/liveness.js';
 import type { Batch } from './send-queue.js';
-import { type Resumable, Stream } from './stream.js';
+import { Stream, type StreamTiming } from './stream.js';
 import { appendFlow, CONTROL, failsAt, Outage, requestFlow, responseFlow } from './traffic-classes.js';
 import { fromWire, type GroupMessage, heartbeatAcksOf, heartbeatsOf, payloadBytes, toWire } from './wire.js';
 
@@ -71,9 +71,8 @@ export class Peer {
   startedMs = 0;
   /** Monotonic time at which the peer's current process first connected. */
   firstSeenMs = 0;
-  /** Monotonic time at which the peer's current process started. Unless it `reportsUptime`, wall clocks estimate it. */
+  /** Monotonic time at which the peer's current process started. */
   runsSinceMs = Number.NEGATIVE_INFINITY;
-  reportsUptime = false;
   /** The peer's last report of its wall clock, and the monotonic time at which that arrived. */
   wall: { readonly wallMs: number; readonly atMs: number } | undefined;
   /** The peer's release, and the newest cluster version that it supports, when it last connected. */
@@ -136,9 +135,9 @@ export class Peer {
   }
 
   /** Begins a stream on a link whose handshake is complete. */
-  attach(link: Link, resumable?: Resumable): void {
+  attach(link: Link, timing: StreamTiming): void {
     invariant(this.#stream === undefined, 'a stream began before the previous one had ended');
-    this.#stream = new Stream(() => this.#events.wantsFlush(), resumable);
+    this.#stream = new Stream(() => this.#events.wantsFlush(), timing);
     this.#stream.connect(link);
     this.setOutage(Outage.none);
   }

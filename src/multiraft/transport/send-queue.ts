@@ -30,7 +30,7 @@ export class Batch {
 export interface Capacity {
   /** Bytes of data in the next frame. */
   readonly room: number;
-  /** Bytes of fragments in one frame; 0 if the peer's release needs whole messages. */
+  /** Bytes of fragments in one frame. */
   readonly fragmentBytes: number;
 }
 
@@ -119,13 +119,12 @@ export class SendQueue {
   /** Gives flows their turns until the frame is full. A turn sends about one fragment's worth. */
   #fill(batch: Batch): void {
     const { room, fragmentBytes } = this.#capacity;
-    const turnBytes = fragmentBytes || room;
     for (const [id, flow] of this.#flows) {
       invariant(flow.first !== undefined, 'an empty flow waits for its turn');
       const before = batch.dataBytes;
-      while (flow.first !== undefined && flow.encoded === undefined && batch.dataBytes < turnBytes) {
+      while (flow.first !== undefined && flow.encoded === undefined && batch.dataBytes < fragmentBytes) {
         const { raft, calls, replies, dataBytes } = flow.first.batch;
-        if (batch.dataBytes + dataBytes > room && (fragmentBytes > 0 || batch.dataBytes > 0)) break;
+        if (batch.dataBytes + dataBytes > room) break;
         batch.raft.push(...raft);
         batch.calls.push(...calls);
         batch.replies.push(...replies);

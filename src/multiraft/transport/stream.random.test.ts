@@ -93,19 +93,6 @@ function shape(network: SimNetwork, bytesPerSecond: number, latencyMs: number, l
   network.shape('n2', 'n1', { bytesPerSecond, latencyMs, lossShare, bufferBytes: 8e6 });
 }
 
-/** Neither side sees the fields that releases before 0.3.0 lack in a handshake. */
-function hideResumption(network: SimNetwork): void {
-  network.mangle = (_from, _to, bytes) => {
-    const { hello, query, ...rest } = Frame.decode(bytes);
-    expect([rest.sequence, rest.fragments]).toEqual([0, []]);
-    const earlier = {
-      hello: hello && { ...hello, resumption: undefined },
-      query: query && { ...query, toMemberId: 0n },
-    };
-    return [{ frame: Frame.encode({ ...rest, ...earlier }), lateMs: 0 }];
-  };
-}
-
 /** The member `name` reacts to a challenge like release 0.6.0, which takes it for a frame without a Hello. */
 function hideChallenges(network: SimNetwork, name: string): void {
   network.mangle = (_from, to, bytes) =>
@@ -226,15 +213,6 @@ describe('a stream', () => {
     await world.advance(1_000);
     shape(network, 4e6, latencyMs);
     expect((await world.wait(Promise.all(large), 200_000)).at(-1)?.ms).toBeLessThan(14_000);
-  });
-
-  it('to a release before 0.3.0 carries whole messages, and ends with its connection', async () => {
-    const { world, network, a, b } = await connected(1, hideResumption);
-    await world.wait(Promise.all([1e6, 10, 1e5, 1e6].map((bytes) => a.call(PeerMethod.propose, bytes))), 1_000);
-    expect(b.received).toEqual(a.sent);
-    network.reset('n1', 'n2');
-    await world.advance(20_000);
-    expect([a.downs, b.downs, a.peer.up, b.peer.up]).toEqual([1, 1, true, true]);
   });
 });
 

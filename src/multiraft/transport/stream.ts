@@ -1,9 +1,6 @@
-// The frames between two processes. A resumable stream outlives its connections: frames are numbered and kept until
+// The frames between two processes. A stream outlives its connections: frames are numbered and kept until
 // they are acknowledged, and are sent again on the next connection. Invariant: until the stream ends, the receiver
 // processes each frame exactly once, in order.
-//
-// Releases before 0.3.0 acknowledge nothing, so a stream to one of them has no window and ends with its connection.
-// [compat:peer]
 
 import { type BeatInit, Frame } from '../../../proto/gen/peer.js';
 import { invariant } from '../../errors.js';
@@ -18,7 +15,7 @@ const KEEP_ALIVE_MS = 200;
 const BACKLOG = { afterMs: 500, forMs: 3_000 } as const;
 const FRAGMENTS_PER_WINDOW = 8;
 
-export interface Resumable {
+export interface StreamTiming {
   readonly clock: Clock;
   /** A peer that has been silent for this long is suspected. */
   readonly silenceMs: number;
@@ -40,7 +37,7 @@ interface Sample {
 
 export class Stream implements Capacity {
   readonly queue: SendQueue = new SendQueue(this);
-  readonly #resumable: Resumable | undefined;
+  readonly #timing: StreamTiming;
   readonly #wantsFlush: () => void;
   readonly #window = new SendWindow();
   #link: Link | undefined;
@@ -62,13 +59,9 @@ export class Stream implements Capacity {
   /** For how long the peer has reported that nothing reaches it; undefined if it does not. */
   #unheardMs: number | undefined;
 
-  constructor(wantsFlush: () => void, resumable: Resumable | undefined) {
+  constructor(wantsFlush: () => void, timing: StreamTiming) {
     this.#wantsFlush = wantsFlush;
-    this.#resumable = resumable;
-  }
-
-  get isResumable(): boolean {
-    return this.#resumable !== undefined;
+    this.#timing = timing;
   }
 
   get link(): Link | undefined {
@@ -97,11 +90,10 @@ export class Stream implements Capacity {
 
   get room(): number {
     const { size, inFlight } = this.#window;
-    return this.isResumable ? Math.min(size - inFlight, limits.peerFrameBytesMax) : limits.peerWindowFirstBytes;
+    return Math.min(size - inFlight, limits.peerFrameBytesMax);
   }
 
   get fragmentBytes(): number {
-    if (!this.isResumable) return 0;
     return Math.min(Math.floor(this.#window.size / FRAGMENTS_PER_WINDOW), limits.peerFrameBytesMax);
   }
 
@@ -139,8 +131,7 @@ export class Stream implements Capacity {
   send(beat: BeatInit | undefined, wallMs: number): number {
     invariant(this.canSend, 'a frame was sent without a connection that accepts it');
     const { raft, calls, replies, heartbeats, heartbeatAcks, fragments, dataBytes } = this.queue.take();
-    const resumable = this.#resumable;
-    const wantsAck = resumable !== undefined && this.#window.sent(dataBytes);
+    const wantsAck = this.#window.sent(dataBytes);
     const bytes = Frame.encode({
       raft,
       calls,
@@ -150,13 +141,13 @@ export class Stream implements Capacity {
       fragments,
       beat,
       wallMs,
-      sequence: resumable === undefined ? 0 : ++this.#sent,
+      sequence: ++this.#sent,
       acknowledged: this.#received,
       hearsNothing: this.#hearsNothing,
       wantsAck,
     });
-    if (resumable !== undefined) this.#unacknowledged.push({ bytes, dataBytes });
-    if (wantsAck) this.#addSample(resumable.clock.monotonicMs());
+    this.#unacknowledged.push({ bytes, dataBytes });
+    if (wantsAck) this.#addSample(this.#timing.clock.monotonicMs());
     this.#owesFrame = false;
     this.#idleMs = 0;
     this.#write(bytes);
@@ -177,32 +168,32 @@ export class Stream implements Capacity {
    * no correct peer can have sent it. The stream must then end, because messages are missing or would be repeated.
    */
   receive({ sequence, acknowledged, wantsAck, hearsNothing }: Frame): boolean {
-    if (sequence === 0 || this.#resumable === undefined) return true;
+    if (sequence === 0) return true;
     this.#heard();
     if (sequence <= this.#receivedEarlier) return false;
     if (sequence !== this.#received + 1) throw new RangeError(`frame ${sequence} follows frame ${this.#received}`);
     if (acknowledged > this.#sent) throw new RangeError(`frame ${acknowledged} is acknowledged but was never sent`);
     this.#received = sequence;
     this.#unheardMs = hearsNothing ? (this.#unheardMs ?? 0) : undefined;
-    this.#release(acknowledged, this.#resumable.clock);
+    this.#release(acknowledged);
     if (wantsAck) this.#owesFrame = true;
     if (this.needsFrame) this.#wantsFlush();
     return true;
   }
 
-  #release(acknowledged: number, clock: Clock): void {
+  #release(acknowledged: number): void {
     const count = this.#unacknowledged.length - (this.#sent - acknowledged);
     if (count <= 0) return;
     this.#unacknowledgedMs = 0;
     for (const { dataBytes } of this.#unacknowledged.splice(0, count)) this.#window.acknowledged(dataBytes);
     while (this.#samples[0] !== undefined && this.#samples[0].sequence <= acknowledged) {
       const { atMs, inFlight, sendingMs } = this.#samples.shift() as Sample;
-      this.#window.measured(inFlight, clock.monotonicMs() - atMs, sendingMs);
+      this.#window.measured(inFlight, this.#timing.clock.monotonicMs() - atMs, sendingMs);
     }
   }
 
   get #hearsNothing(): boolean {
-    return this.#resumable !== undefined && this.#silentMs >= this.#resumable.silenceMs;
+    return this.#silentMs >= this.#timing.silenceMs;
   }
 
   #heard(): void {
@@ -211,7 +202,6 @@ export class Stream implements Capacity {
   }
 
   tick(ms: number): void {
-    if (this.#resumable === undefined) return;
     const hasLeaked = this.#unacknowledged.length === 0 && (this.#window.inFlight !== 0 || this.#samples.length > 0);
     invariant(!hasLeaked, 'a stream counts data in flight although all its frames are acknowledged');
     this.#window.tick(ms);

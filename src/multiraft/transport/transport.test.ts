@@ -1,10 +1,9 @@
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
-import { Connection } from './connection.js';
 import { Transport } from './transport.js';
 
 const QUIET: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {}, child: () => QUIET };
@@ -125,27 +124,19 @@ describe('two members', () => {
     expect(peer?.firstSeenMs).toBeGreaterThan(firstSeenMs + 1_000);
   });
 
-  it.each([true, false])(
-    'learn when the other started, also at a reconnection; it reports its uptime: %s',
-    async (reports) => {
-      const { send } = Connection.prototype;
-      const spy = vi.spyOn(Connection.prototype, 'send').mockImplementation(function (this: Connection, frame) {
-        return send.call(this, reports || !frame.hello ? frame : { ...frame, hello: { ...frame.hello, uptimeMs: 0 } });
-      });
-      onTestFinished(() => spy.mockRestore());
-      const pair = new Pair();
-      await pair.world.advance(1_000);
-      pair.start(1n);
-      await pair.world.advance(60_000);
-      const second = pair.start(2n);
-      await pair.world.advance(2_000);
-      pair.network.reset('n1', 'n2');
-      await pair.world.advance(2_000);
-      const peer = second.peers.get(1n);
-      expect(peer).toMatchObject({ up: true, reportsUptime: reports });
-      expect(second.runsSinceMs - (peer?.runsSinceMs ?? 0)).toBeCloseTo(60_000, -3);
-    },
-  );
+  it('learn when the other started, also at a reconnection', async () => {
+    const pair = new Pair();
+    await pair.world.advance(1_000);
+    pair.start(1n);
+    await pair.world.advance(60_000);
+    const second = pair.start(2n);
+    await pair.world.advance(2_000);
+    pair.network.reset('n1', 'n2');
+    await pair.world.advance(2_000);
+    const peer = second.peers.get(1n);
+    expect(peer?.up).toBe(true);
+    expect(second.runsSinceMs - (peer?.runsSinceMs ?? 0)).toBeCloseTo(60_000, -3);
+  });
 
   it('do not connect if their numbers of partitions differ', async () => {
     const pair = new Pair();

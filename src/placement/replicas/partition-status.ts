@@ -70,8 +70,7 @@ export const storedIn = (store: GroupHandle['store']): Stored => ({
 
 export function sizeOf({ keys, sizeBytes, liveBytes, copiesBytes }: Stored): PartitionSize {
   const countedBytes = sizeBytes - copiesBytes;
-  // Release 0.2.0 reports no live bytes. [compat:peer]
-  const live = keys > 0 && liveBytes === 0 ? countedBytes : liveBytes + keys * VERSION_OVERHEAD_BYTES;
+  const live = liveBytes + keys * VERSION_OVERHEAD_BYTES;
   return { countedBytes, liveBytes: Math.min(countedBytes, live), copiesBytes };
 }
 

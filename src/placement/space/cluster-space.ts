@@ -77,10 +77,10 @@ export class ClusterSpace {
   }
 
   /** Asks all members how full they are. Never rejects. */
-  async survey(fallback?: Sizes): Promise<SpaceSurvey> {
+  async survey(): Promise<SpaceSurvey> {
     await Promise.all(this.#ids.map((id) => this.reports.refresh(id)));
     const { members: table, leaving, zones, regions } = this.#store.memberTable;
-    const { sizes } = this.view(fallback);
+    const { sizes } = this.view();
     const members = this.#ids
       .filter((id) => table.get(id)?.isLearner !== true && !leaving.has(id))
       .map((id) => ({

@@ -7,7 +7,6 @@ import type { Jobs } from '../../multiraft/jobs.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { Logger } from '../../runtime/ports.js';
-import type { PlacementDriver } from '../replicas/placement-driver.js';
 import type { Router } from '../routing/router-types.js';
 import { isSpread } from '../splits/growth-planner.js';
 import type { ClusterSpace } from './cluster-space.js';
@@ -16,8 +15,6 @@ import { Fill, totalOf } from './space-rule.js';
 export interface SpaceAlarmOptions {
   readonly router: Router;
   readonly space: ClusterSpace;
-  /** It knows the sizes of partitions whose members all run a release before 0.4.0. [compat:peer] */
-  readonly driver: Pick<PlacementDriver, 'view'> | undefined;
   readonly jobs: Jobs;
   readonly logger: Logger;
 }
@@ -51,14 +48,17 @@ export class SpaceAlarm {
   }
 
   async #sample(term: LeaderTerm): Promise<void> {
-    const { router, space, driver, logger } = this.#options;
-    const { sizes } = driver?.view().space ?? space.view();
+    const { router, space, logger } = this.#options;
     // A member that is down refuses no write, so it does not keep the alarm either.
-    const members = (await space.survey(sizes)).members.filter(({ isUp }) => isUp);
+    const members = (await space.survey()).members.filter(({ isUp }) => isUp);
     const fits = members.every(({ quotaBytes, usedBytes }) => quotaBytes === 0 || usedBytes <= Fill.max * quotaBytes);
     // An alarm of a release before 0.4.0 may be an operator's, so it ends only where 0.3.0 would end it. [compat:data]
     const fullestBytes = Math.max(...members.map(({ usedBytes }) => usedBytes));
-    const includesUnrecorded = isSpread(router.system.store, totalOf(sizes.values()).countedBytes, fullestBytes);
+    const includesUnrecorded = isSpread(
+      router.system.store,
+      totalOf(space.view().sizes.values()).countedBytes,
+      fullestBytes,
+    );
     const next = (): AlarmMember | undefined => this.#findAlarm(includesUnrecorded);
     this.#samples = fits && next() !== undefined ? this.#samples + 1 : 0;
     if (this.#samples < limits.spaceAlarmSamples) return;

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { ClusterService, Member } from '../../../proto/gen/rpc.js';
-import { hasValidHost, hasZone } from '../../config.js';
+import { hasValidHost } from '../../config.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
@@ -24,14 +24,13 @@ export function listMembers(services: Pick<NodeServices, 'router'>): Member[] {
 
 /**
  * Returns the peer URLs sorted as in etcd. Throws invalidMemberUrls if the list is empty or has an invalid or duplicate
- * URL. Members of 0.5.0 and earlier stop at a URL with a zone, so it is valid only if the list has one already.
+ * URL.
  */
-function checkedUrls(urls: readonly string[], members: readonly Member[]): string[] {
-  const allowsZones = members.some(({ peerURLs }) => peerURLs.some(hasZone));
+function checkedUrls(urls: readonly string[]): string[] {
   const valid = (text: string): boolean => {
     if (/^unixs?:\/\/[^\s,?#\0]*[^\s,?#\0/]$/.test(text)) return true;
     const match = /^https?:\/\/([^/?#@]+):(\d{1,5})\/?$/.exec(text);
-    return match !== null && Number(match[2]) <= 65_535 && hasValidHost(text) && (allowsZones || !hasZone(text));
+    return match !== null && Number(match[2]) <= 65_535 && hasValidHost(text);
   };
   if (urls.length === 0 || !urls.every(valid) || new Set(urls).size < urls.length) throw errors.invalidMemberUrls();
   return urls.map((url) => url.replace(/\/$/, '')).sort();
@@ -61,7 +60,7 @@ export function createClusterMethods(api: Api): RpcMethod[] {
       return now();
     }),
     interceptor.unary(ClusterService.memberAdd, async ({ peerURLs, isLearner }, context) => {
-      const urls = checkedUrls(peerURLs, now().members);
+      const urls = checkedUrls(peerURLs);
       const member = { ...Member.empty(), ID: newMemberId(services, urls), peerURLs: urls, isLearner };
       await membership.add(member, auth.callerOf(context));
       return { ...now(), member };
@@ -71,7 +70,7 @@ export function createClusterMethods(api: Api): RpcMethod[] {
       return now();
     }),
     interceptor.unary(ClusterService.memberUpdate, async ({ ID, peerURLs }, context) => {
-      await membership.update(ID, checkedUrls(peerURLs, now().members), auth.callerOf(context));
+      await membership.update(ID, checkedUrls(peerURLs), auth.callerOf(context));
       return now();
     }),
     interceptor.unary(ClusterService.memberPromote, async ({ ID }, context) => {

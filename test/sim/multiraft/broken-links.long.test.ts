@@ -197,25 +197,6 @@ it('hands no group to an end of the broken link before a planned stop', async ()
   expect([scene.led(a).length, scene.led(b).length]).toEqual([0, 0]);
 });
 
-it.each([[[0]], [[1]], [[2]], [[0, 2]], [[1, 2]]])(
-  'the third member serves if members %j ignore links, like release 0.2.0',
-  async (earlier) => {
-    const scene = await Scene.start(13, 3, SPREAD);
-    const { members, cluster } = scene;
-    for (const name of members.filter((_, i) => earlier.includes(i))) {
-      const ignoring = { beat: () => {}, reportFor: () => undefined, cuts: () => 0, unreliableLinks: () => 0 };
-      Object.assign(scene.services(name).links!, ignoring);
-    }
-    const [a, b, c] = members;
-    cluster.network.cut(a, b);
-    await cluster.world.advance(MOVED_WITHIN_MS + 5_000);
-    await scene.expectServing([c]);
-    const { terms } = scene;
-    await cluster.world.advance(40_000);
-    expect(scene.terms).toBe(terms);
-  },
-);
-
 regionsTest('a pinned sequencer leaves its region only if no member there reaches all others', FIVE, async (scene) => {
   const { cluster } = scene;
   const { placement, kv } = scene.client('eu');
