@@ -30,18 +30,18 @@ jobs:
       image: node:26-bookworm
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The upgrade tests build earlier releases from the history.
           persist-credentials: false
       # The suites use it to install programs that Debian lacks, such as SeaweedFS and Kubernetes.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: npm ci
       - run: npm run suite -- ${{ matrix.group }}
       - if: always() && matrix.group == 'search'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: search
           path: .verify/search

@@ -25,7 +25,7 @@ jobs:
       image: node:26-bookworm
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The upgrade tests build earlier releases from the history.
           persist-credentials: false
@@ -33,7 +33,7 @@ jobs:
       - run: npm test
       - run: npm run suite -- long crashes release
       - run: npm run packages
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages
           path: hexkeep-*.tgz
@@ -51,14 +51,14 @@ jobs:
       image: node:26-bookworm
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # A test installs the unit of an earlier release.
           persist-credentials: false
       - run: npm ci
       - run: npm run suite -- install
       - run: npm run packages:linux
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: linux-${{ runner.arch }}
           path: release/hexkeep*
@@ -72,7 +72,7 @@ jobs:
     timeout-minutes: 30
     runs-on: ${{ matrix.runner }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
@@ -83,7 +83,7 @@ jobs:
           docker run --rm "hexkeep:$version" --version
           docker save --output images.tar "hexkeep:$version" "hexkeep/etcd:$version"
           gzip <images.tar >"hexkeep-$version-images-${RUNNER_ARCH,,}.tar.gz"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: images-${{ runner.arch }}
           path: hexkeep-*.tar.gz
@@ -96,11 +96,11 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           path: release
           merge-multiple: true
@@ -111,7 +111,7 @@ jobs:
           mv "hexkeep-$version.tgz" "release/hexkeep-$version-chart.tgz"
           cd release
           sha256sum hexkeep* >SHA256SUMS
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: chart-and-checksums
           path: |
