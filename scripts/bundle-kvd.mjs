@@ -9,9 +9,9 @@ const bundle = await rolldown({
   input: entry,
   platform: 'node',
   // These packages load native addons from their own directories. The OpenTelemetry SDK stays out so that only a
-  // member with tracing reads it; its API is bundled, because the metrics library loads that anyway. So do the AWS SDK
-  // and the proxy agents, which only some S3 targets need.
-  external: ['classic-level', 'snappy', /^@node-rs\//, /^@opentelemetry\/(?!api$)/, /\/aws-sdk\.js$/, /-proxy-agent$/],
+  // member with tracing reads it; its API is bundled, because the metrics library loads that anyway. So does the AWS
+  // SDK, which only some S3 targets need.
+  external: ['classic-level', 'snappy', /^@node-rs\//, /^@opentelemetry\/(?!api$)/, /\/aws-sdk\.js$/],
 });
 export const kvdBundle = await bundle.write({
   file,

@@ -2,7 +2,8 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, connect, type Socket } from 'node:net';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { issue } from '../tls/issue.js';
 import { proxyOf, Transport } from './transport.js';
 
@@ -77,4 +78,45 @@ it('does not wait for a silent proxy after an abort that precedes the connection
   const sending = transport.send({ url: `https://${HOST}:${port}/`, method: 'GET', headers: {} }, stop.signal);
   stop.abort(new Error('stopped'));
   await expect(sending).rejects.toThrow('stopped');
+});
+
+it('gives up on a tunnel in which the server does not answer the TLS handshake', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const proxy = createServer().on('connect', (_, client: Socket) => {
+    client.once('data', () => vi.runOnlyPendingTimers()).write('HTTP/1.1 200 OK\r\n\r\n');
+  });
+  const transport = new Transport({ HTTPS_PROXY: `127.0.0.1:${await listen(proxy, '127.0.0.1')}` });
+  const request = { url: `https://${HOST}:${await listen(createServer(), HOST)}/`, method: 'GET', headers: {} };
+  await expect(transport.send(request)).rejects.toThrow('no response for 20 s');
+});
+
+it("reports a proxy's refusal without the password, and closes the connection", async () => {
+  let isClosed = false;
+  const proxy = createServer().on('connect', (_, client: Socket) => {
+    client.resume().on('end', () => {
+      isClosed = true;
+    });
+    client.write('HTTP/1.1 407 Proxy Authentication Required\r\n\r\n');
+  });
+  const transport = new Transport({ HTTPS_PROXY: `user:secret@127.0.0.1:${await listen(proxy, '127.0.0.1')}` });
+  const request = { url: `https://${HOST}:${await listen(createServer(), HOST)}/`, method: 'GET', headers: {} };
+  await expect(transport.send(request)).rejects.toThrow(/^(?!.*secret).*407 Proxy Authentication Required/);
+  await expect.poll(() => isClosed, LONG_WAIT).toBe(true);
+});
+
+it('sends a plain request to the proxy with its signed Host header, unless NO_PROXY lists the server', async () => {
+  const port = await listen(
+    createServer((_, response) => response.end('direct')),
+    HOST,
+  );
+  const proxy = createServer(({ url, headers }, response) =>
+    response.end(`${url} ${headers.host} ${headers['proxy-authorization']}`),
+  );
+  const HTTP_PROXY = `http://user:p%40ss@127.0.0.1:${await listen(proxy, '127.0.0.1')}`;
+  const url = `http://${HOST}:${port}/a%2Fb%20c?prefix=d%2F`;
+  const bodyWith = async (NO_PROXY: string): Promise<string> =>
+    String((await new Transport({ HTTP_PROXY, NO_PROXY }).send({ url, method: 'GET', headers: {} })).body);
+  expect(await bodyWith('')).toBe(`${url} ${HOST}:${port} Basic ${btoa('user:p@ss')}`);
+  expect(await bodyWith('127.0.0.0/24')).toBe('direct');
 });

@@ -1,9 +1,11 @@
 // One HTTP request to an S3 server or a token service, directly or through the proxy that the environment names.
 
-import { type Agent, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import { Agent as HttpAgent, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
+import { Agent as HttpsAgent, request as httpsRequest, type RequestOptions } from 'node:https';
+import type { Duplex } from 'node:stream';
 import { ConfigError } from '../../errors.js';
 import { isListedInNoProxy } from '../../runtime/no-proxy.js';
+import { startTimer } from '../../timer.js';
 import type { Environment } from '../../x509/system-store.js';
 
 export interface HttpRequest {
@@ -42,11 +44,26 @@ export function proxyOf(url: URL, env: Environment): URL | undefined {
   return new URL(text);
 }
 
+const silence = (): Error => new Error(`no response for ${SILENCE_MS_MAX / 1_000} s`);
+
+/** Node's agent leaves the connection open if the proxy refuses a tunnel, and waits forever for a TLS handshake in one. */
+class TunnelAgent extends HttpsAgent {
+  override createConnection(options: RequestOptions, done: (error: Error | null, tunnel: Duplex) => void): Duplex {
+    const toProxy = super.createConnection(options, (error, tunnel) => {
+      timer.cancel();
+      if (error) toProxy.destroy();
+      done(error, tunnel);
+    }) as Duplex;
+    const timer = startTimer(SILENCE_MS_MAX, () => toProxy.destroy(silence()));
+    return toProxy;
+  }
+}
+
 export class Transport {
   readonly #env: Environment;
   readonly #trust: { readonly ca?: string };
   /** By the protocol of the target, which selects the proxy. */
-  readonly #agents = new Map<string, Promise<Agent>>();
+  readonly #agents = new Map<string, HttpAgent>();
 
   /** `ca` has certificates in PEM, which replace the default ones. */
   constructor(env: Environment = {}, ca?: string) {
@@ -57,7 +74,7 @@ export class Transport {
   /** Resolves for any status. The response is held in memory. */
   async send({ url, method, headers, body }: HttpRequest, signal?: AbortSignal): Promise<HttpResponse> {
     const target = new URL(url);
-    const agent = await this.#agentFor(target);
+    const agent = this.#agentFor(target);
     // The listener below would miss an earlier abort.
     signal?.throwIfAborted();
     const send = target.protocol === 'https:' ? httpsRequest : httpRequest;
@@ -68,7 +85,7 @@ export class Transport {
       const onAbort = (): void => reject(signal?.reason);
       signal?.addEventListener('abort', onAbort);
       outgoing.on('close', () => signal?.removeEventListener('abort', onAbort));
-      outgoing.on('timeout', () => outgoing.destroy(new Error(`no response for ${SILENCE_MS_MAX / 1_000} s`)));
+      outgoing.on('timeout', () => outgoing.destroy(silence()));
       outgoing.on('error', reject).end(body);
     });
     const chunks: Buffer[] = [];
@@ -81,16 +98,13 @@ export class Transport {
     return { status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(chunks) };
   }
 
-  #agentFor(target: URL): Promise<Agent> | undefined {
+  #agentFor(target: URL): HttpAgent | undefined {
     const proxy = proxyOf(target, this.#env);
     if (proxy === undefined) return undefined;
-    const options = { keepAlive: true, timeout: SILENCE_MS_MAX, ...this.#trust };
-    const create = async (): Promise<Agent> =>
-      target.protocol === 'https:'
-        ? new (await import('https-proxy-agent')).HttpsProxyAgent(proxy, options)
-        : new (await import('http-proxy-agent')).HttpProxyAgent(proxy, options);
-    const agent = this.#agents.get(target.protocol) ?? create();
-    this.#agents.set(target.protocol, agent);
-    return agent;
+    const Agent = target.protocol === 'https:' ? TunnelAgent : HttpAgent;
+    // The agent gets no NO_PROXY, because Node's rules for it know no address ranges such as 10.0.0.0/8.
+    const proxyEnv = { http_proxy: proxy.href, https_proxy: proxy.href };
+    const create = (): HttpAgent => new Agent({ keepAlive: true, timeout: SILENCE_MS_MAX, proxyEnv });
+    return this.#agents.getOrInsertComputed(target.protocol, create);
   }
 }
