@@ -10,7 +10,7 @@ import {
   timingSafeEqual,
   verify,
 } from 'node:crypto';
-import { editDistance } from '../../src/client/base/arguments.js';
+import { editDistance } from '../../src/client/base/nearest.js';
 import type { JwtSigner, NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { readUserFile } from '../../src/runtime/user-file.js';

@@ -1,8 +1,8 @@
 // Reads flag values from a configuration file in etcd's format.
 
+import { nearest } from '../../src/client/base/nearest.js';
 import { ConfigError } from '../../src/errors.js';
 import { FLAGS, type Flag, findFlag } from './flags.js';
-import { nearest } from './nearest.js';
 import { type Mention, NO, noWarnings, put, type Settings, type Warn, YES } from './settings.js';
 import { parseYaml, type Yaml, type YamlFile } from './yaml.js';
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { nearest } from '../../src/client/base/nearest.js';
 import { ConfigError, CorruptionError, RemovedError } from '../../src/errors.js';
 import { toAuditSettings, toLogSettings, toNodeConfig } from './config.js';
 import { durationFlagMs } from './duration.js';
 import { fatalLine } from './fatal.js';
-import { nearest } from './nearest.js';
 import { parseArguments } from './settings.js';
 
 const config = (...args: string[]) => toNodeConfig(parseArguments(args).settings);
@@ -271,7 +271,8 @@ describe('durationFlagMs', () => {
 describe('nearest', () => {
   it.each([
     ['nmae', 'name'],
-    ['data', undefined],
+    ['data', 'data-dir'],
+    ['colour', undefined],
     ['datadir', 'data-dir'],
     ['election-timout', 'election-timeout'],
   ])('finds the closest name to %s, if any', (name, expected) =>

@@ -1,10 +1,10 @@
 // Reads flag values. The command line overrides the environment, which overrides the defaults. As in etcd, a
 // configuration file replaces both command line and environment.
 
+import { nearest } from '../../src/client/base/nearest.js';
 import { ConfigError } from '../../src/errors.js';
 import { boolOf } from '../go-values.js';
 import { FLAGS, type Flag, findFlag } from './flags.js';
-import { nearest } from './nearest.js';
 import { OBSOLETE } from './no-op-flags.js';
 
 /** The values that the user set, by flag name. Absent flags have their defaults. */

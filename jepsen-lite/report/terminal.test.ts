@@ -41,7 +41,7 @@ describe('summary', () => {
     const hostile = { ...broken, title: `a${esc}[2Jb`, failures: [`x${esc}]0;y\u0007\nz\u009b31m`] };
     expect(summary(hostile)).not.toContain(esc);
     for (const c of ['\u0007', '\u009b']) expect(summary(hostile)).not.toContain(c);
-    expect(summary(hostile, { colours: true })).toContain(`${esc}[31m✗ anomaly${esc}[0m`);
+    expect(summary(hostile, { colours: true })).toContain(`${esc}[31m✗ anomaly${esc}[39m`);
     expect(summary(hostile, { colours: true })).not.toContain(`${esc}[2J`);
   });
 

@@ -1,5 +1,6 @@
 // A short summary of a run for the terminal.
 
+import { stripVTControlCharacters, styleText } from 'node:util';
 import Table from 'cli-table3';
 import { counted } from './format.js';
 import type { RunResult } from './types.js';
@@ -13,13 +14,14 @@ interface SummaryOptions {
 }
 
 const SIGNS: Readonly<Record<Overall, string>> = { valid: '✓ valid', anomaly: '✗ anomaly', unknown: '? unknown' };
-/** Escape sequences (ECMA-48, "select graphic rendition"): green, red, yellow. */
-const COLOURS: Readonly<Record<Overall, number>> = { valid: 32, anomaly: 31, unknown: 33 };
+type Style = 'green' | 'red' | 'yellow' | 'bold';
+const COLOURS: Readonly<Record<Overall, Style>> = { valid: 'green', anomaly: 'red', unknown: 'yellow' };
 
 export function summary(result: RunResult, { colours = false, width = 100 }: SummaryOptions = {}): string {
-  const paint = (text: string, code: number): string => (colours ? `\u001b[${code}m${text}\u001b[0m` : text);
+  const paint = (text: string, style: Style): string =>
+    colours ? styleText(style, text, { validateStream: false }) : text;
   const sign = (verdict: Overall): string => paint(SIGNS[verdict], COLOURS[verdict]);
-  const bold = (text: string): string => paint(text, 1);
+  const bold = (text: string): string => paint(text, 'bold');
   const parts = [
     `${bold(oneLine(result.title))}  ${sign(overall(result))}`,
     facts(result),
@@ -69,9 +71,7 @@ function table(result: RunResult, sign: (verdict: Overall) => string, width: num
   return made.toString();
 }
 
-/** Length of the text without colour escape sequences. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: colour sequences begin with ESC
-const lengthOf = (text: string): number => text.replace(/\u001b\[\d+m/g, '').length;
+const lengthOf = (text: string): number => stripVTControlCharacters(text).length;
 
 /** The lines that list failures and anomalies. */
 function findings(result: RunResult, width: number, bold: (text: string) => string): string[] {

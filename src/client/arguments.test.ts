@@ -3,8 +3,8 @@
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { KVService } from '../../proto/gen/rpc.js';
-import { nearest } from './base/arguments.js';
 import type { ClientEnvironment } from './base/environment.js';
+import { nearest } from './base/nearest.js';
 import * as library from './index.js';
 
 const { Client, Fence, op, when } = library;

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { formatTime, parsePoint, parseTime, timeFlag } from './point-in-time.js';
 
 const NOW_MS = Date.parse('2026-12-27T12:00:00Z');
@@ -56,4 +56,10 @@ describe('points in time', () => {
   it('names the flag, and escapes its value', () => {
     expect(() => timeFlag('--at', '\x1b[2J')).toThrow('invalid --at "\\u001b[2J": write');
   });
+});
+
+it('reads a local time in a time zone that has no name', () => {
+  vi.stubEnv('TZ', 'JST-9');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(formatTime(parseTime('2026-12-27 09:15', NOW_MS))).toBe('2026-12-27T00:15:00.000Z');
 });

@@ -57,7 +57,10 @@ function offsetMs(zone: string): number {
   return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * MINUTE_MS;
 }
 
-/** Finds the instant at which the local clock shows what a UTC clock shows at `shownMs`. */
+/**
+ * Finds the instant at which the local clock shows what a UTC clock shows at `shownMs`. Temporal cannot do this, because
+ * it takes a TZ such as JST-9 or /usr/share/zoneinfo/Asia/Tokyo for UTC, and some builds of Node.js lack it.
+ */
 function fromLocal(shownMs: number): number {
   const toUtc = (nearMs: number): number => shownMs + Math.round(new Date(nearMs).getTimezoneOffset() * MINUTE_MS);
   // The offsets of the day before and the day after cover both sides of a daylight saving change.

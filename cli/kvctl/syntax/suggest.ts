@@ -1,6 +1,6 @@
 // The error message for an unknown command, with suggestions of similar names.
 
-import { editDistance } from '../../../src/client/base/arguments.js';
+import { editDistance } from '../../../src/client/base/nearest.js';
 
 const DISTANCE_MAX = 2;
 

@@ -1,7 +1,7 @@
 // Decides whether an unknown key or variable was meant as a protection. The test is stricter than that of a hint,
 // because it stops the start: deployment scripts have variables such as ETCD_DATA_DISK and ETCD_KEY_SIZE.
 
-import { editDistance } from '../../../src/client/base/arguments.js';
+import { editDistance } from '../../../src/client/base/nearest.js';
 import { FLAGS } from '../flags.js';
 import { PROTECTIONS } from './table.js';
 

@@ -3,6 +3,7 @@
 
 import { inspect, types } from 'node:util';
 import type { AnyCodec, Field } from '../../../proto/wire.js';
+import { nearest } from './nearest.js';
 
 /** A type of argument. `takes` describes the accepted values in error messages. */
 export interface Kind {
@@ -215,38 +216,6 @@ function unknown(name: string, option: string, known: readonly string[]): TypeEr
   const isLongerName = similar?.startsWith(option) === true;
   const advice = isLongerName ? suggestion : (ADVICE.get(option) ?? suggestion);
   return new TypeError(`${name}.${option} is not known: ${advice}`);
-}
-
-/** A misspelled name differs in at most this many characters, and in at most this fraction of them. */
-const EDITS_MAX = 2;
-const MISSPELLED_FRACTION_MAX = 0.4;
-
-/** Returns the most similar known name, if one is similar. Substrings rank first, so `ttl` suggests `ttlSeconds`. */
-export function nearest(name: string, known: readonly string[]): string | undefined {
-  const word = name.toLowerCase();
-  const distance = (other: string): number => {
-    const candidate = other.toLowerCase();
-    const isPart = word !== '' && (candidate.includes(word) || word.startsWith(candidate));
-    return isPart ? Math.abs(candidate.length - word.length) / 100 : editDistance(word, candidate);
-  };
-  const similar = known.filter(
-    (other) => distance(other) <= Math.min(EDITS_MAX, MISSPELLED_FRACTION_MAX * word.length),
-  );
-  return similar.sort((a, b) => distance(a) - distance(b))[0];
-}
-
-/** The Levenshtein distance: how many characters must be inserted, deleted or replaced to turn `a` into `b`. */
-export function editDistance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, i) => i);
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const replaced = (row[j - 1] as number) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      next.push(Math.min(replaced, (row[j] as number) + 1, (next[j - 1] as number) + 1));
-    }
-    row = next;
-  }
-  return row[b.length] as number;
 }
 
 const SCALARS = { bytes, string: text, bool: flag, number: wholeNumber, bigint: id } as const;
