@@ -48,6 +48,9 @@ export interface Expected {
   readonly saved?: Answers;
 }
 
+/** The `expected.json` of a single member's fixture. */
+export type ExpectedOfMember = Pick<Answers, 'contents' | 'history'>;
+
 const VALUE_BYTES_SHOWN_MAX = 40;
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();

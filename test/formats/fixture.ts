@@ -46,7 +46,7 @@ export class Fixture {
     return this.readJson<{ format: number }>(join(name, 'member', 'identity.json')).format;
   }
 
-  /** Starts all members of a cluster, each on the directory with its name, and waits until they serve. */
+  /** Starts members together, each on the directory with its name, and waits until they serve. */
   async start(release: Release, names: readonly string[], flags: readonly string[] = []): Promise<Member[]> {
     const ports = await freePorts(names.length);
     this.#ports.push(...ports);
