@@ -101,8 +101,8 @@ it('executes the retry of a write that a forced promotion has lost after a faile
   expect(await scene.wait(scene.reader.kv.getText('a/fare'))).toBe('12');
 });
 
-it('switches over from an earlier release, and warns that its records are missing', async () => {
+it('promotes beside a source that serves no records, and warns that they are missing', async () => {
   const scene = await following();
   scene.wrapControl = (control) => ({ ...control, records: async () => undefined, exchange: async () => undefined });
-  expect((await scene.promote(SWITCHOVER)).warning).toMatch(/idempotency records.*applied again/);
+  expect((await scene.promote({ fenceSource: true })).warning).toMatch(/idempotency records.*applied again/);
 });
