@@ -76,7 +76,7 @@ describe('generated codecs', () => {
   });
 });
 
-// A member of 0.5.0 skips the field, and logs the request as it came. All replicas must apply that entry.
+// The log of 0.5.0 can hold a request as it came, because that release skipped the field. All replicas must apply that entry.
 it.each([
   ['bytes', 'c23e020102'],
   ['a fixed32', 'c53e02000000'],

@@ -88,13 +88,4 @@ describe('texts that other releases match', () => {
   ])('stay unchanged for clients (%#)', (kind, message) => {
     expect(kind().message).toBe(message);
   });
-
-  it('state the retry delay in the form that older clients parse', () => {
-    for (const error of [
-      errors.limited('a', '1 request a second', 300),
-      errors.overloaded(300),
-      errors.memoryExhausted(300),
-    ])
-      expect(error.message).toMatch(/^hexkeep: the limit .*: try again in 300 ms$/);
-  });
 });

@@ -13,7 +13,6 @@ export {
   decodeError,
   type ErrorKind,
   recognise,
-  retryAfterMs,
 } from './errors/rpc-error.js';
 export { errors, isOverloaded, isQuotaFull } from './errors/server.js';
 export { Code, RpcError };

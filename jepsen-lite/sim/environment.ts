@@ -13,6 +13,12 @@ import type { Link, Runtime, Timer } from '../../src/runtime/ports.js';
 import { SimLink } from '../runtime/sim-link.js';
 import { decodeFrame, encodeFrame, Kind, type RpcFrame, withMetadata } from './rpc-frames.js';
 
+/** The body of an error frame is the retry delay in decimal digits, if the error has one. */
+const errorIn = ({ number, text, body }: RpcFrame): RpcError =>
+  clientErrors.fromStatus(number, text, {
+    retryAfterMs: body.length === 0 ? undefined : Number(Buffer.from(body).toString()),
+  });
+
 const RECONNECT_MS_MIN = 100;
 const RECONNECT_MS_MAX = 1_000;
 
@@ -135,7 +141,7 @@ class SimChannel implements Channel {
       }
       this.#calls.set(id, {
         receive: (frame) => {
-          if (frame.kind === Kind.error) settle(clientErrors.fromStatus(frame.number, frame.text));
+          if (frame.kind === Kind.error) settle(errorIn(frame));
           else settle(undefined, frame.body);
         },
         fail: settle,
@@ -171,7 +177,7 @@ class SimChannel implements Channel {
       this.#calls.set(id, {
         receive: (frame) => {
           if (frame.kind === Kind.message) handlers.onMessage(frame.body);
-          else end(frame.kind === Kind.error ? clientErrors.fromStatus(frame.number, frame.text) : undefined);
+          else end(frame.kind === Kind.error ? errorIn(frame) : undefined);
         },
         fail: end,
       });

@@ -365,10 +365,10 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
   fail(cause: unknown): void {
     if (this.#ended) return;
     const error = this.#method.kind === 'bidi' && isMemoryRefusal(cause) ? errors.streamOutOfMemory() : cause;
-    const { code } = statusOfError(error);
+    const { code, retryAfterMs } = statusOfError(error);
     this.#finish(code);
     const text = error instanceof Error ? error.message : String(error);
-    this.#send(encodeFrame(Kind.error, this.#frame.call, text, code));
+    this.#send(encodeFrame(Kind.error, this.#frame.call, text, code, Buffer.from(`${retryAfterMs ?? ''}`)));
   }
 
   /** `byCaller` is true if the client cancelled the call or disconnected. */

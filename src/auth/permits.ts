@@ -34,8 +34,6 @@ export class Permits {
   readonly #durationMs: number;
   readonly #time: SharedTime;
   readonly #agreed: AgreedTime;
-  /** False while a voter runs release 0.1, which judges JWTs by the shared time. */
-  #comparesClocks = true;
   readonly #granter: WhileLeading<PermitGranter>;
   /** When this member first noticed the removal of each former member, on the monotonic clock. */
   readonly #removedAtMs = new Map<NodeId, number>();
@@ -135,7 +133,6 @@ export class Permits {
 
   /** The time for JWTs. */
   get agreedWallMs(): number {
-    if (!this.#comparesClocks) return this.#time.nowMs;
     return this.#agreed.nowMs ?? Math.max(this.#time.nowMs, this.#options.runtime.clock.wallMs());
   }
 
@@ -189,9 +186,8 @@ export class Permits {
     });
     try {
       const response = await system.callLeader(PeerMethod.usersPermit, body, this.#durationMs);
-      const { granted, nowMs, comparesClocks, wall, agreedMs } = Permit.decode(response);
+      const { granted, nowMs, wall, agreedMs } = Permit.decode(response);
       this.#time.learn(nowMs);
-      this.#comparesClocks = comparesClocks;
       this.#agreed.startFrom(agreedMs);
       if (wall !== undefined) this.#agreed.learn(wall, runtime.clock.monotonicMs() - requestedMs);
       if (granted) this.#extend(requestedMs + this.#durationMs * (1 - 2 * limits.clockRateErrorMax));
@@ -268,8 +264,6 @@ class PermitGranter {
   #wasEnabled: boolean;
   readonly #waiters = new Waiters();
   readonly #walls: WallReports;
-  /** Members whose release does not report its wall clock. */
-  readonly #withoutWall = new Set<NodeId>();
 
   constructor(options: GranterOptions) {
     const { system, term, runtime, durationMs, time } = options;
@@ -301,10 +295,9 @@ class PermitGranter {
   }
 
   async grant({ memberId, revision, nowMs, wallMs, agreedMs }: PermitRequest): Promise<Uint8Array> {
-    const { term, system, runtime, time, agreed, durationMs } = this.#options;
+    const { term, system, time, agreed, durationMs } = this.#options;
     agreed.startFrom(agreedMs);
-    this.#withoutWall[wallMs === 0 ? 'add' : 'delete'](memberId);
-    if (wallMs !== 0) this.#walls.add(memberId, wallMs);
+    this.#walls.add(memberId, wallMs);
     // The member counts its permit from before it sent the request, so confirm that no newer leader existed at that
     // time (U2).
     await system.confirmLeadership();
@@ -319,10 +312,8 @@ class PermitGranter {
     this.#waiters.wake();
     const voters = [...system.store.memberTable.members.values()].filter((m) => !m.isLearner).map((m) => m.ID);
     const wall = this.#walls.range(voters);
-    const comparesClocks = !voters.some((voter) => this.#withoutWall.has(voter));
-    // JWTs then expire by the shared time, so it must not lag behind the leader's clock.
-    if (!comparesClocks) time.learn(runtime.clock.wallMs());
-    return Permit.encode({ granted, nowMs: time.nowMs, comparesClocks, wall, agreedMs: agreed.nowMs ?? 0 });
+    // Without `comparesClocks`, a member of 0.6.0 would judge JWTs by the shared time. [compat:peer]
+    return Permit.encode({ granted, nowMs: time.nowMs, comparesClocks: true, wall, agreedMs: agreed.nowMs ?? 0 });
   }
 
   /**

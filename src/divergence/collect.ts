@@ -30,8 +30,8 @@ export async function collectHashes(
     .sort((a, b) => b.revision - a.revision);
   const { index, revision, keys } = others[0] ?? NO_HASHES;
   if (!others.some(lacks) || others.every((other) => lacks(other) && !differ(other.keys, keys))) return responses;
-  // A repeat that fails would hide a minority. Releases before 0.4.0 do not report their index and revision.
-  if (2 * others.length < hashed.length || others.some((other) => other.index === 0)) return responses;
+  // A repeat that fails would hide a minority.
+  if (2 * others.length < hashed.length) return responses;
 
   // If the requester is ahead, some healthy replicas lack its revision, and others have reached it with later entries.
   // One of them takes its place: the one with the highest revision, because a lower one could precede a divergence.

@@ -1,6 +1,6 @@
 // The errors that the client library and kvctl create. No member sends them, so they are not recognised by message.
 
-import { Code, RpcError, retryAfterMs, withRetryDelay } from './rpc-error.js';
+import { Code, RpcError, withRetryDelay } from './rpc-error.js';
 import { errors } from './server.js';
 
 const fixed = (code: Code, text: string) => (): RpcError => new RpcError(code, text);
@@ -32,8 +32,7 @@ export interface StatusDetails {
 export const clientErrors = {
   /** Creates the error for a gRPC status. A status with a retry delay is retryable. */
   fromStatus(code: number, text: string, details: StatusDetails = {}): RpcError {
-    const { notSent = false, cause } = details;
-    const afterMs = details.retryAfterMs ?? retryAfterMs(text);
+    const { notSent = false, retryAfterMs: afterMs, cause } = details;
     const retryable = notSent || REFUSED.has(text) || afterMs !== undefined;
     const error = new RpcError(code as Code, text, retryable, cause === undefined ? undefined : { cause });
     return withRetryDelay(error, afterMs);

@@ -29,7 +29,7 @@ export const repairObstacles = {
   unsupported: 'the disk does not implement moveStore',
   noQuorum: 'the other connected members are no quorum',
   noSource: (group: number): string =>
-    `no reachable member of release 0.3.0 or later has a healthy and recent replica of group ${group}; start the other members if they are down`,
+    `no reachable member has a healthy and recent replica of group ${group}; start the other members if they are down`,
   noSpace: 'the disk has no space for a second copy of the state; free some or enlarge it',
   tooMany: (count: number, file: string): string =>
     `the member has begun ${count} repairs within a day, so its disk or memory is probably failing (to allow more, delete ${file})`,

@@ -8,7 +8,7 @@ import { closeServed, serve, unary } from '../../test/support/listener.js';
 import type { Channel } from '../client/base/environment.js';
 import { grpcEnvironment } from '../client/connection/grpc-environment.js';
 import { Pipeline } from '../client/connection/pipeline.js';
-import { Code, clientErrors, copyError, decodeError, errors, RpcError } from '../errors.js';
+import { Code, copyError, errors, RpcError } from '../errors.js';
 import type { GroupHandle, LeaderHandler } from '../multiraft/group-handle.js';
 import { outcomesOf, serveSubmitted, submitted } from '../multiraft/remote/submit.js';
 import { Peer } from '../multiraft/transport/peer.js';
@@ -42,20 +42,10 @@ const failureOn = (channel: Pick<Channel, 'unary'>): Promise<RpcError | undefine
   new Promise((resolve) => channel.unary(PATH, new Uint8Array(), grpcEnvironment.nowMs() + 20_000, resolve));
 
 describe('a retry delay', () => {
-  it('is set by the table entries, and otherwise taken from the message', () => {
+  it('is set by the table entries', () => {
     const limited = errors.limited('a', '1 request a second', 250);
     const all = [limited, copyError(limited), errors.memoryExhausted(500), errors.overloaded(101)];
     expect(all.map((error) => error.retryAfterMs)).toEqual([250, 250, 500, 200]);
-    expect(new RpcError(limited.code, limited.message).retryAfterMs).toBe(250);
-  });
-
-  it('is parsed from the message of an older member', () => {
-    const message = 'hexkeep: the limit of what this member can do is reached: try again in 300 ms';
-    expect(decodeError(Code.resourceExhausted, message).retryAfterMs).toBe(300);
-    expect(clientErrors.fromStatus(Code.resourceExhausted, message)).toMatchObject({
-      retryAfterMs: 300,
-      retryable: true,
-    });
   });
 
   it('reaches the client in a gRPC trailer', async () => {

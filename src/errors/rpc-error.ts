@@ -47,8 +47,7 @@ export class RpcError extends Error {
 
   /** The milliseconds to wait before retrying a request that a limit rejected. Undefined for other errors. */
   get retryAfterMs(): number | undefined {
-    // An error that a program constructs itself, such as in a custom channel, has the delay only in its message.
-    return retryDelays.get(this) ?? retryAfterMs(this.message);
+    return retryDelays.get(this);
   }
 }
 
@@ -66,12 +65,6 @@ export const afterEffect = (error: unknown, effect: string): unknown =>
         error.retryAfterMs,
       )
     : error;
-
-/** Parses the retry delay from an error message. This is the fallback for older members, which send the delay only as text. */
-export function retryAfterMs(text: string): number | undefined {
-  const [, ms] = /^hexkeep: the limit .*: try again in (\d+) ms$/.exec(text) ?? [];
-  return ms === undefined ? undefined : Number(ms);
-}
 
 /** A table entry with a fixed message. Calling it creates the error; `is` recognises the error, even from another process. */
 export interface ErrorKind {
@@ -102,7 +95,7 @@ export const recognise = (error: RpcError): RpcError =>
 
 /** Recreates an error that a peer sent. `afterMs` is the retry delay in the response; 0 means that the field was absent. */
 export const decodeError = (code: number, text: string, afterMs = 0): RpcError =>
-  recognise(withRetryDelay(new RpcError(code as Code, text), afterMs > 0 ? afterMs : retryAfterMs(text)));
+  recognise(withRetryDelay(new RpcError(code as Code, text), afterMs > 0 ? afterMs : undefined));
 
 /** Returns `error` with `advice` after its message. The `is` of its table entry accepts the result too. */
 export const withAdvice = (error: RpcError, advice: string): RpcError =>

@@ -12,10 +12,6 @@ import { standbyErrors } from './standby-errors.js';
 
 const etcd = (code: Code, text: string, retryable = false) => define(code, `etcdserver: ${text}`, retryable);
 
-/**
- * Releases before 0.1.0 parse the delay from `text`, so it must have the form `hexkeep: the limit …: try again in N
- * ms`. [compat:program]
- */
 const retryLater = (text: string, afterMs: number): RpcError =>
   withRetryDelay(new RpcError(Code.resourceExhausted, text, true), afterMs);
 

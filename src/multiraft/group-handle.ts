@@ -127,7 +127,7 @@ export const PeerMethod = {
   makeRoom: 123,
   /** To any member: merge a HoldTable (proto/changes.proto), and return the result; see kv/compaction-holds.ts. */
   compactionHolds: 127,
-  // Earlier releases have used 64, 70 and 107, so they are reserved.
+  // The numbers 64, 70 and 107 are reserved.
 } as const;
 /** Open-ended, because each release may add methods. @internal */
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];

@@ -37,7 +37,7 @@ export function getOnly(route: Route): Route {
 
 // /livez and /readyz: liveness and readiness probes, as in etcd 3.5.11 and later. Each check also has its own subpath.
 // `?verbose` lists the checks that passed, and `?exclude=NAME` skips a check. `?for=PURPOSE` selects other checks.
-// It is a parameter because release 0.5.0 and etcd ignore those, so the same probe works during an upgrade or rollback.
+// It is a parameter because etcd ignores unknown ones, so the same probe works for both servers.
 
 const UNKNOWN_PURPOSE = 'the parameter "for" must be "clients" or "restart"\n';
 

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { AuthService } from '../../proto/gen/auth.js';
 import { KVService, LeaseService, PutRequest } from '../../proto/gen/rpc.js';
-import { Code, errors, retryAfterMs } from '../../src/errors.js';
+import { Code, errors } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
@@ -118,7 +118,7 @@ export async function runRow(row: Row): Promise<string> {
   const closedStream = errors.streamOutOfMemory().message;
   const refusals = outcomes.filter(({ code, message }) => code === Code.resourceExhausted || message === closedStream);
   const isClear = (message: string): boolean =>
-    retryAfterMs(message) !== undefined || [errors.tooManyRequests().message, closedStream].includes(message);
+    /: try again in \d+ ms$/.test(message) || [errors.tooManyRequests().message, closedStream].includes(message);
   const bad = refusals.filter(({ message, afterSilenceMs }) => !isClear(message) || afterSilenceMs > REFUSAL_MS_MAX);
   expect(bad.slice(0, 3)).toEqual([]);
   const used = (): Promise<number> => metric(member, 'hexkeep_memory_budget_used_bytes');

@@ -35,7 +35,6 @@ export const isRefusal = (error: unknown): boolean =>
 
 /** Hints for an Unimplemented error, by the service that its message names. */
 const MISSING: readonly (readonly [RegExp, string])[] = [
-  [/hexkeep\.upgrade/, 'this member runs a release before 0.2.0, or is etcd; give an upgraded member in --endpoints'],
   [/hexkeep\.(\w+\.)?v1/, 'this command needs Hexkeep, and the server is etcd or an older release'],
   [/etcdserverpb/, 'this may be the peer port; use the client port'],
 ];
@@ -53,7 +52,6 @@ function messageOf(error: unknown): string {
   if (!(error instanceof RpcError)) return Error.isError(error) ? error.message : String(error);
   if (isLate(error)) return 'context deadline exceeded';
   if (/^(etcdserver|mvcc|auth|election|mutex): /.test(error.message)) return error.message;
-  if (errors.addUnsupported.is(error)) return `${error.message}, with "kvctl upgrade finish"`;
   const hint = error.code === Code.unimplemented ? MISSING.find(([service]) => service.test(error.message)) : undefined;
   const text = `rpc error: code = ${NAMES.get(error.code) ?? 'Unknown'} desc = ${error.message}`;
   if (errors.switchedOver.is(error)) return `${text}. ${OTHER_ROLES}`;

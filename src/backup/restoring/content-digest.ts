@@ -19,7 +19,7 @@ const OF_THE_SAVING: Partial<SnapshotHead> = {
   completeRevision: 0,
   sizes: [],
   quotaBytes: 0,
-  // No log entry depends on these, and a member that kvctl 0.4.0 restores must get the same IDs. [compat:peer]
+  // No log entry depends on these, and a member that kvctl 0.6.0 restores must get the same IDs. [compat:peer]
   epoch: 0,
   pairClusterIds: [],
   primaryUrlHashes: [],

@@ -1,5 +1,5 @@
 // The names of errors in the peer protocol. A member identifies a peer's error by its text, so the errors that members
-// act on are sent under a fixed name instead of their message. The names are the messages of release 0.1.0. [compat:peer]
+// act on are sent under a fixed name instead of their message. Release 0.6.0 uses the same names. [compat:peer]
 
 import { decodeError, type ErrorKind, type RpcError } from '../rpc-error.js';
 import { errors } from '../server.js';

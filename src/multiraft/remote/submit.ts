@@ -59,7 +59,7 @@ export function serveSubmitted(
     const { store } = group;
     try {
       if (!isKnownKind(kind) || !Number.isSafeInteger(fence)) throw errors.malformedPeerCommand();
-      // The sender has no report of this member's space if it has just connected, or runs a release before 0.4.0.
+      // The sender has no report of this member's space if it has just connected.
       const bytes = payload.length >= bytesLeft ? bytesBeyondReserve(kind, payload, store.quotaBytes) : undefined;
       if (bytes !== undefined && bytes >= bytesLeft) return proposeAfterCompaction(command, bytes);
       // Thrown, because noSpace as a result would make the sender raise the lasting alarm of the quota.

@@ -1,7 +1,7 @@
 // Records who has raised an alarm, so that the cluster disarms none of an operator.
 //
-// Invariant: the origin changes the outcome of no command, because a replica of a release before 0.4.0 drops it.
-// [compat:peer]
+// Invariant: the origin changes the outcome of no command, because an alarm that a release before 0.4.0 has stored has
+// none, although other replicas may have recorded it. [compat:data]
 
 import { AlarmOrigin, WithAlarmOrigin } from '../../../proto/gen/limits.js';
 

@@ -472,12 +472,6 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     '1.0.0 on n1 and n2; 1.1.0 on n3. Upgrade the remaining members.',
   ],
   [
-    'a member that cannot convert its data',
-    { report: { 2: { conversionProblem: 'its disk is full' } } },
-    ['warning conversion n2'],
-    'because its disk is full',
-  ],
-  [
     'an unfinished upgrade',
     { report: { 0: { clusterVersion: 5, newestClusterVersion: 6 } } },
     ['note version-skew'],

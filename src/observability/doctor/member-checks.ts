@@ -259,9 +259,7 @@ export const versionSkew: Check = ({ reports }) => {
 
 export const settingsSkew: Check = ({ reports }) =>
   SHARED_SETTINGS.flatMap((setting) => {
-    // Release 0.5.0 does not report compact-before-quota. [compat:peer]
-    const known = reports.filter((report) => settingOf(report, setting) !== '');
-    const values = differences(known.map((report) => [report.name, settingOf(report, setting)]));
+    const values = differences(reports.map((report) => [report.name, settingOf(report, setting)]));
     if (values === undefined) return [];
     const action = 'Give all members the same value, and restart them one at a time.';
     return { severity: Severity.WARNING, summary: `Members differ in ${setting}.`, cause: `It is ${values}.`, action };

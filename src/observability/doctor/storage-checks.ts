@@ -191,7 +191,7 @@ export const alarms: Check = (evidence) => {
         severity: Severity.CRITICAL,
         summary: 'The CORRUPT alarm is active for the whole cluster: writes are refused.',
         cause:
-          'A standby has fenced this cluster to take over from it, an operator has raised the alarm, or a release before 0.4.0 has found that replicas differ.',
+          'A standby has fenced this cluster to take over from it, or an operator has raised the alarm. An alarm from before an upgrade can also mean that replicas differ.',
         action:
           'If a standby was promoted, point the clients at it. Otherwise replace any member whose data the logs report as different, then run "kvctl alarm disarm".',
       };
@@ -369,18 +369,6 @@ export const noFsync: Check = ({ reports }) => {
     },
   ];
 };
-
-/** Only releases 0.2.0 and 0.3.0 convert their data while they serve. [compat:peer] */
-export const conversion: Check = ({ reports }) =>
-  reports
-    .filter(({ conversionProblem }) => conversionProblem !== '')
-    .map((report) => ({
-      severity: Severity.WARNING,
-      summary: `${report.name} cannot convert its data after the upgrade.`,
-      cause: `It keeps serving from the old, slower format, because ${report.conversionProblem}.`,
-      action: 'If it lacks space, free some or enlarge its disk. Otherwise read its log. It retries by itself.',
-      members: [report],
-    }));
 
 export const stateRepair: Check = ({ reports }) =>
   reports.flatMap((report) => {

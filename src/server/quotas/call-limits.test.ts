@@ -4,7 +4,6 @@ import { LimitEach, type LimitInit } from '../../../proto/gen/hexkeep.js';
 import { KVService, LeaseService, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { FakeCaller } from '../../../test/support/fakes/call.js';
 import { FakeNode } from '../../../test/support/fakes/node.js';
-import { retryAfterMs } from '../../errors.js';
 import { type Api, createApi } from '../api.js';
 import type { Caller } from '../caller.js';
 import { methodInfo } from '../method-info.js';
@@ -103,7 +102,6 @@ describe('a limit', () => {
     await call.unary('/etcdserverpb.KV/Put', { key: b('k') });
     const refusal = await call.refusal('/etcdserverpb.KV/Put', { key: b('k') });
     expect(refusal).toBe('8 hexkeep: the limit "cells" allows 4 requests a second: try again in 250 ms');
-    expect(retryAfterMs(refusal.slice(2))).toBe(250);
     expect(api.interceptor.limits.refused).toEqual(new Map([['cells', 1]]));
     await node.scheduler.advance(250);
     await call.unary('/etcdserverpb.KV/Put', { key: b('k') });

@@ -94,9 +94,7 @@ const usageFields = (usage: LimitUsage | undefined): ReportRecord =>
 /** Escapes a name so that it stays on one line of a terminal. */
 const line = (text: string): string => toUtf8(inline(fromUtf8(text)));
 
-/**
- * Prints limits. `usage` has the same order as `limits`; servers of releases before 0.1.0 send no usage. [compat:peer]
- */
+/** Prints limits. `usage` has the same order as `limits`, or is empty. */
 async function print(context: Context, limits: readonly Limit[], usage: readonly LimitUsage[] = []): Promise<void> {
   const records = limits.map((limit, i) => [...termsOf(limit), ...usageFields(usage[i])]);
   const parts = limits.flatMap((limit, i) => {
@@ -119,23 +117,10 @@ export const set: Run = async (context, [name = '', ...terms]) => {
     refuse(`limit set: ${repeated}= is repeated, and all values but the last would be ignored: set one limit for each`);
   const limit: Limit = Object.assign(Limit.empty(), { name: toUtf8(name) }, ...terms.map(termOf));
   await context.ask(LimitsService.set, { limit }, 'write');
-  if (limit.historyBytes > 0) await checkHistoryKept(context, limit);
   await print(context, [limit]);
   if (limit.user !== '') await warnIfUnknownUser(context, limit.user);
   if (limit.keys > 0) await warnIfQuotaReached(context, limit);
 };
-
-/**
- * Fails if the server is of a release before 0.1.0, which silently ignores the `history=` argument of `limit set`.
- * [compat:peer]
- */
-async function checkHistoryKept(context: Context, { name }: Limit): Promise<void> {
-  const { usage } = await context.ask(LimitsService.get, { name }, 'read');
-  if (usage === undefined)
-    refuse(
-      'limit set: this server does not support history=, and has set the limit without it: upgrade the cluster, and set the limit again',
-    );
-}
 
 /** Warns if the prefix is already at its key quota. Otherwise nobody would notice until a write fails. */
 async function warnIfQuotaReached(context: Context, { prefix, keys }: Limit): Promise<void> {

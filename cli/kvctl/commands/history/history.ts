@@ -38,7 +38,7 @@ async function* changesOf(context: Context, key: Buffer, since: number, until: n
   } catch (error) {
     if (!isUnimplemented(error) && !errors.compacted.is(rpcCause(error))) throw error;
     const reason = isUnimplemented(error)
-      ? 'this server is etcd or Hexkeep before 0.1.0, and cannot list deletions or the versions before a deletion'
+      ? 'this server is etcd, which cannot list deletions or the versions before a deletion'
       : `the history at revision ${revision} and before is compacted`;
     if (context.isGiven('since')) throw new ExitError(Exit.error, `the list does not reach back to --since: ${reason}`);
     warn(reason);

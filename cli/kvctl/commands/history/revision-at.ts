@@ -19,10 +19,7 @@ export async function revisionAt(context: Context, timeMs: number): Promise<numb
   const sentMs = Date.now();
   const found = await context.ask(TimeService.revisionAt, { timeMs }, 'read').catch((error: unknown) => {
     if (!isUnimplemented(error)) throw error;
-    throw new ExitError(
-      Exit.error,
-      'the server is etcd or Hexkeep before 0.1.0, and does not record times: give a revision',
-    );
+    throw new ExitError(Exit.error, 'the server is etcd, which does not record times: give a revision');
   });
   const { revision, uncertaintyMs, oldestTimeMs, nowMs } = found;
   const differenceMs = Math.max(sentMs - nowMs, nowMs - Date.now());

@@ -93,7 +93,7 @@ function scan(context: Context, request: StoredRequestInit): Promise<StoredRespo
     context.ask(UsageService.stored, { ...request, refresh, waitMs }, 'read').catch((error: unknown) => {
       const cause = error instanceof ExitError ? error.cause : undefined;
       if (!(cause instanceof RpcError) || cause.code !== Code.unimplemented) throw error;
-      throw new ExitError(Exit.error, 'this server does not report usage: it is etcd or Hexkeep before 0.1.0');
+      throw new ExitError(Exit.error, 'this server does not report usage: it is etcd');
     });
   return ask(context.options<Flags>().refresh).then((first) =>
     first.pending
@@ -128,6 +128,6 @@ export const du: Run = async (context, args) => {
   if (missingPartitions.length > 0)
     throw new ExitError(
       Exit.error,
-      `the figures omit partitions that could not be scanned (${missingPartitions.join(', ')}): they have no reachable leader, or it runs a release before 0.1.0`,
+      `the figures omit partitions that could not be scanned (${missingPartitions.join(', ')}): they have no reachable leader`,
     );
 };

@@ -75,10 +75,7 @@ export const MONITORING_COMMANDS: readonly CommandSpec[] = [
       new Flag('interval', 'duration', '1s', 'time between samples'),
       new Flag('limit', 'count', '10', 'callers, prefixes and keys to show'),
       switchFlag('once', 'print one sample, even on a terminal'),
-      switchFlag(
-        'prefixes',
-        'for etcd and releases before 0.1.0: watch all keys to show the prefixes that change most',
-      ),
+      switchFlag('prefixes', 'for etcd: watch all keys to show the prefixes that change most'),
       SEPARATOR,
       new Flag('sort', 'string', 'load', 'load, reads, writes, sent, written or watches'),
       new Flag('window', 'duration', '1m', 'the time over which callers, prefixes and keys are averaged, at most 5m'),

@@ -187,7 +187,7 @@ class View {
     }
   }
 
-  /** Undefined for etcd and releases before 0.1.0, which have no Usage service. [compat:peer] */
+  /** Undefined for etcd, which has no Usage service. */
   async #traffic(): Promise<TrafficResponse | undefined> {
     try {
       return await this.#client.call(UsageService.traffic, this.#request, 'read');

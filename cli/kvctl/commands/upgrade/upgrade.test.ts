@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { ConversionStatus, UpgradeService, type UpgradeStatus } from '../../../../proto/gen/upgrade.js';
+import { UpgradeService, type UpgradeStatus } from '../../../../proto/gen/upgrade.js';
 import { Context } from '../../context.js';
 import { Exit } from '../../exit.js';
 import { main } from '../../main.js';
@@ -83,28 +83,6 @@ describe('kvctl upgrade status', () => {
         N1_TEXT,
         'Member n2: release 0.2.1, supports cluster versions up to 7',
         `The upgrade cannot be finished yet: ${MIXED_TEXT}. The cluster version rises anyway in 23 hours`,
-      ],
-    ],
-    [
-      'members that are converting',
-      {
-        clusterVersion: 7,
-        members: [
-          {},
-          { isPending: true, isConverting: true },
-          { isPending: true, isConverting: true, remainingBytes: 2 ** 30 },
-          { isPending: true, remainingBytes: 2 ** 31 },
-          { isPending: true, remainingBytes: 2 ** 31, problem: 'its disk is full' },
-        ].map((conversion) => ({ ...N1, conversion: { ...ConversionStatus.empty(), ...conversion } })),
-      },
-      [
-        'Cluster version: 7',
-        'State: upgrade finished; members are converting their data',
-        N1_TEXT,
-        `${N1_TEXT}; freeing the space of its old data`,
-        `${N1_TEXT}; converting its data, 1 GiB left`,
-        `${N1_TEXT}; waiting to convert 2 GiB`,
-        `${N1_TEXT}; cannot convert its data yet: its disk is full`,
       ],
     ],
     ['an upgrade that waits for the command', {}, ['Cluster version: 5', REVERSIBLE, N1_TEXT, MANUAL]],

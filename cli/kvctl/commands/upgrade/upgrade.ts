@@ -1,24 +1,11 @@
-import {
-  type ConversionStatus,
-  type MemberRelease,
-  UpgradeService,
-  type UpgradeStatus,
-} from '../../../../proto/gen/upgrade.js';
-import { bytesText, durationText, listText } from '../../../../src/observability/doctor/wording.js';
+import { type MemberRelease, UpgradeService, type UpgradeStatus } from '../../../../proto/gen/upgrade.js';
+import { durationText, listText } from '../../../../src/observability/doctor/wording.js';
 import { Exit, ExitError } from '../../exit.js';
 import { printsJson, writeLine } from '../../output/plain-output.js';
 import type { Run } from '../../syntax/command-spec.js';
 
 const REVERSIBLE = 'upgrade in progress; members can be rolled back';
 const UNKNOWN = 'unknown without a leader; an earlier attempt to finish the upgrade may still take effect';
-
-const conversionJson = ({ isPending, isConverting, remainingBytes, problem }: ConversionStatus) => ({
-  state: isConverting ? 'converting' : isPending ? 'waiting' : 'done',
-  remaining_bytes: remainingBytes,
-  problem,
-});
-
-const isConverting = ({ members }: UpgradeStatus): boolean => members.some(({ conversion }) => conversion?.isPending);
 
 const isFinished = ({ clusterVersion, newestClusterVersion, obstacle }: UpgradeStatus): boolean =>
   clusterVersion >= newestClusterVersion && obstacle === '';
@@ -31,27 +18,17 @@ const jsonOf = (status: UpgradeStatus): string =>
     has_leader: status.hasLeader,
     obstacle: status.obstacle,
     finishes_in_ms: status.finishesAutomatically ? status.finishesInMs : null,
-    members: status.members.map(({ memberId, name, connected, release, newestClusterVersion, conversion }) => ({
+    members: status.members.map(({ memberId, name, connected, release, newestClusterVersion }) => ({
       id: memberId.toString(16),
       name,
       connected,
       release,
       newest_cluster_version: newestClusterVersion,
-      conversion: conversion && conversionJson(conversion),
     })),
   });
 
-function conversionText({ isConverting, remainingBytes, problem }: ConversionStatus): string {
-  if (problem !== '') return `cannot convert its data yet: ${problem}`;
-  if (remainingBytes === 0) return 'freeing the space of its old data';
-  return isConverting
-    ? `converting its data, ${bytesText(remainingBytes)} left`
-    : `waiting to convert ${bytesText(remainingBytes)}`;
-}
-
-function memberText({ name, connected, release, newestClusterVersion, conversion }: MemberRelease): string {
+function memberText({ name, connected, release, newestClusterVersion }: MemberRelease): string {
   const runs = `release ${release}, supports cluster versions up to ${newestClusterVersion}`;
-  if (conversion?.isPending) return `Member ${name}: ${runs}; ${conversionText(conversion)}`;
   if (connected) return `Member ${name}: ${runs}`;
   return `Member ${name}: not connected${release === '' ? '' : `; last seen with ${runs}`}`;
 }
@@ -106,10 +83,7 @@ export const status: Run = async (context) => {
   const found = withObstacles(await context.ask(UpgradeService.status, {}, 'read'));
   if (isJson) return writeLine(jsonOf(found));
   writeLine(`Cluster version: ${found.clusterVersion}`);
-  const finished = isConverting(found)
-    ? 'upgrade finished; members are converting their data'
-    : 'no upgrade in progress';
-  writeLine(`State: ${isFinished(found) ? finished : found.hasLeader ? REVERSIBLE : UNKNOWN}`);
+  writeLine(`State: ${isFinished(found) ? 'no upgrade in progress' : found.hasLeader ? REVERSIBLE : UNKNOWN}`);
   for (const member of found.members) writeLine(memberText(member));
   if (!isFinished(found)) writeLine(nextStep(found));
 };
@@ -127,6 +101,4 @@ export const finish: Run = async (context) => {
   writeLine(`The upgrade is finished: the cluster is at version ${found.clusterVersion}`);
   for (const { name, release } of found.members)
     if (release === '') writeLine(`Member ${name} is not connected, so its release is unknown`);
-  if (isConverting(found))
-    writeLine('The members now convert their data in the background. "kvctl upgrade status" shows their progress');
 };

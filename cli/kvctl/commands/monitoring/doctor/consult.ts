@@ -104,7 +104,7 @@ async function explainFailure(
 ): Promise<ExitError> {
   const reasons = attempts.map(async ({ endpoint, error }) => {
     if (statusOfError(error).code === Code.unimplemented)
-      return `${endpoint}: the server is etcd or an earlier release, which "kvctl doctor" cannot check`;
+      return `${endpoint}: the server is etcd, which "kvctl doctor" cannot check`;
     const trouble = await troubleAt(context, endpoint);
     return `${endpoint}: ${trouble === undefined ? errorText(error) : fromUtf8(trouble)}`;
   });

@@ -21,7 +21,7 @@ export interface PartitionRow {
 export interface Seen {
   readonly members: readonly MemberRow[];
   readonly partitions: readonly PartitionRow[];
-  /** Undefined for etcd and releases before 0.1.0, which do not report it. [compat:peer] */
+  /** Undefined for etcd, which does not report it. */
   readonly traffic?: TrafficResponse | undefined;
   /** Changes per second, from a watch. Only with --prefixes, and only if there is no `traffic`. */
   readonly prefixes: readonly (readonly [prefix: string, rate: number])[] | undefined;

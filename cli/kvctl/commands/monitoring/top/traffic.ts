@@ -60,7 +60,7 @@ export function trafficLines(traffic: TrafficResponse, rowsMax: number, isHex: b
   const missing = escapeControlCharacters(traffic.missingMembers.join(', '));
   return [
     `Last ${Math.ceil(traffic.windowMs / 1_000)} s: ${reads} reads/s, ${writes} writes/s, ${sent}/s sent, ${written}/s written, ${watches} watches`,
-    ...(missing === '' ? [] : [`Not included, because they are down or run an earlier release: ${missing}`]),
+    ...(missing === '' ? [] : [`Not included, because they are down: ${missing}`]),
     ...list(['caller', 'main prefix'], callers),
     ...list(['prefix', 'main caller'], traffic.prefixes.map(keyRow)),
     ...list(['hot key', 'main caller'], traffic.hotKeys.map(keyRow)),
@@ -88,7 +88,7 @@ export function trafficLists(traffic: TrafficResponse): ReportList[] {
       ['prefix', new KeyText(key)],
       ['caller', caller],
       ...figures(counts),
-      // The only figure of releases before 0.1.0. [compat:peer]
+      // With etcd this is the only figure, so a script that reads it works with both servers.
       ['changes', rounded(ratesOf(traffic, counts).writes)],
     ],
   );
