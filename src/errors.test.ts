@@ -80,7 +80,6 @@ describe('texts that other releases match', () => {
 
   it.each([
     [errors.permissionsChanged, 'hexkeep: the rights of the user have changed: ask again'],
-    [errors.addUnsupported, 'hexkeep: an add requires all members to run this release: finish the upgrade first'],
     [
       errors.memberCorrupt,
       'hexkeep: corrupt cluster member: it has a CORRUPT alarm and serves no data; use another endpoint',

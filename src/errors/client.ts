@@ -156,7 +156,7 @@ export const clientErrors = {
   ),
 
   // Counters and the service registry
-  addUnknown: fixed(Code.unimplemented, 'this server has no atomic add: it is etcd or an earlier release of Hexkeep'),
+  addUnknown: fixed(Code.unimplemented, 'this server has no atomic add: it is etcd'),
   /** A key of a recipe holds something that the recipe did not write. */
   unexpectedValue: (key: string, expected: string): RpcError =>
     new RpcError(Code.failedPrecondition, `the key ${JSON.stringify(key)} does not hold ${expected}`),

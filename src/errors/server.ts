@@ -56,11 +56,6 @@ export const errors = {
   emptyBounds: define(Code.invalidArgument, 'hexkeep: the minimum of an add is greater than its maximum'),
   notAnInteger: define(Code.failedPrecondition, 'hexkeep: the value is not a signed 64-bit decimal integer'),
   sumOutOfBounds: define(Code.outOfRange, 'hexkeep: the sum would be out of bounds'),
-  /** Only servers before 0.4.0 send it. Clients match the message to fall back to compare-and-set. [compat:peer] */
-  addUnsupported: define(
-    Code.failedPrecondition,
-    'hexkeep: an add requires all members to run this release: finish the upgrade first',
-  ),
   invalidMemberUrls: etcd(Code.invalidArgument, 'given member URLs are invalid'),
   requestTooLarge: etcd(Code.invalidArgument, 'request is too large'),
   invalidSortOption: etcd(Code.invalidArgument, 'invalid sort option'),

@@ -44,17 +44,15 @@ describe('a counter', () => {
   );
 
   it(
-    'uses compare-and-set during an upgrade, and the add again after it',
+    'uses compare-and-set on a server without an add, and tries the add again later',
     scene(async ({ a, sleep }) => {
       let adds = 0;
       const warned = warnings();
       intercept((request, send) =>
-        request.success?.[0]?.requestAdd !== undefined && ++adds <= 2
-          ? Promise.reject(errors.addUnsupported())
-          : send(),
+        request.success?.[0]?.requestAdd !== undefined && ++adds <= 2 ? Promise.reject(errors.keyNotFound()) : send(),
       );
       const counter = a.counter.open('n');
-      await expect(counter.add(1, { idempotencyKey: 'k' })).rejects.toThrow('finish the upgrade');
+      await expect(counter.add(1, { idempotencyKey: 'k' })).rejects.toThrow('has no atomic add');
       await counter.add();
       expect([sorted(await Promise.all(times(4, () => counter.add()))), adds]).toEqual([[2, 3, 4, 5], 2]);
       await sleep(61_000);
@@ -66,7 +64,7 @@ describe('a counter', () => {
     'keeps the lease of its key with compare-and-set',
     scene(async ({ a }) => {
       intercept((request, send) =>
-        request.success?.[0]?.requestAdd === undefined ? send() : Promise.reject(errors.addUnsupported()),
+        request.success?.[0]?.requestAdd === undefined ? send() : Promise.reject(errors.keyNotFound()),
       );
       const { id: lease } = await a.lease.grant(60);
       await a.kv.put('n', '1', { lease });

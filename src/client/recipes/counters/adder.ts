@@ -12,7 +12,7 @@ import type { CallOptions, WriteOptions } from '../../connection/options.js';
 import { Kv } from '../../kv/kv.js';
 import { op, when } from '../../kv/txn.js';
 
-/** After a server has refused an add, compare-and-set is used for this long. The cluster may be in an upgrade. */
+/** After a server has refused an add, compare-and-set is used for this long. Hexkeep may have replaced etcd by then. */
 const FALLBACK_MS = 60_000;
 /** How long an operation without `timeoutMs` retries after conflicts. */
 const OPERATION_MS = 10_000;
@@ -84,11 +84,10 @@ export class Adder {
       try {
         return await this.#addOnServer(addition, options);
       } catch (error) {
-        // A server rejects an operation that it does not know with keyNotFound. Neither error follows an attempt with an
+        // etcd rejects an operation that it does not know with keyNotFound. That error never follows an attempt with an
         // unknown outcome, so nothing was added.
-        const isUnknown = errors.keyNotFound.is(error);
-        if (!isUnknown && !errors.addUnsupported.is(error)) throw error;
-        if (!mayFallBack) throw isUnknown ? withCallerStack(clientErrors.addUnknown()) : error;
+        if (!errors.keyNotFound.is(error)) throw error;
+        if (!mayFallBack) throw withCallerStack(clientErrors.addUnknown());
         this.#fallbackUntilMs = environment.nowMs() + FALLBACK_MS;
       }
     }
