@@ -27,6 +27,9 @@ const filesOf = (manual: Manual): { name: string; code: string }[] =>
     .flatMap((page) => [...manual.read(`docs/guide/${page}`).matchAll(/^```ts\n\/\/ (\S+\.mts)\n(.*?)^```$/gms)])
     .map(([, name = '', code = '']) => ({ name, code }));
 
+/** Node.js runs the files as they are. The manual of 0.6.0 used tsx, so its imports name the compiler's output. */
+const extensionOf = (manual: Manual): string => (manual === CURRENT_MANUAL ? 'mts' : 'mjs');
+
 let project: string;
 
 async function createProject(manual: Manual): Promise<void> {
@@ -43,6 +46,7 @@ async function createProject(manual: Manual): Promise<void> {
   writeFileSync(join(library, 'package.json'), JSON.stringify({ ...manifest, name: 'hexkeep-client' }));
   for (const { name, code } of files) writeFileSync(join(project, name), code);
   const options = ['--module', 'nodenext', '--lib', 'esnext', '--skipLibCheck'];
+  if (manual === CURRENT_MANUAL) options.push('--noEmit', '--rewriteRelativeImportExtensions');
   expect(await compile(project, ...options, ...files.map(({ name }) => name))).toBe('');
 }
 
@@ -53,8 +57,8 @@ function start(args: readonly string[], env: Record<string, string> = {}) {
 }
 
 /** One process runs all the tests, because loading the server takes longer than they do. */
-async function runTests(...names: string[]): Promise<[code: number, output: string]> {
-  const imports = names.map((name) => `import './${name}.test.mjs';`);
+async function runTests(...files: string[]): Promise<[code: number, output: string]> {
+  const imports = files.map((file) => `import './${file}';`);
   const { child, exited } = start(['--test-reporter=tap', '--input-type=module', '-e', imports.join('')]);
   const output = await Promise.all([text(child.stdout), text(child.stderr)]);
   return [await exited, output.join('')];
@@ -66,6 +70,8 @@ it('the lines fit on the site', () => {
 });
 
 function testPrograms(manual: Manual): void {
+  const extension = extensionOf(manual);
+  const tests = [`dispatch.test.${extension}`, `failover.test.${extension}`];
   beforeAll(() => createProject(manual), 60_000);
   afterAll(() => removeFolder(project));
 
@@ -75,12 +81,12 @@ function testPrograms(manual: Manual): void {
     await using cluster = await startCluster({ nodes: 1 });
     const env = { KVCTL_ENDPOINTS: cluster.endpoints.join() };
     const serve = async () => {
-      const worker = start(['worker.mjs'], env);
+      const worker = start([`worker.${extension}`], env);
       expect(String(await once(worker.child.stdout, 'data'))).toBe(`worker-${worker.child.pid} is serving\n`);
       return worker;
     };
     const call = async (...args: string[]): Promise<string> => {
-      const { child, exited } = start(['call.mjs', ...args], env);
+      const { child, exited } = start([`call.${extension}`, ...args], env);
       const [output, errors, code] = await Promise.all([text(child.stdout), text(child.stderr), exited]);
       expect([errors, code]).toEqual(['', 0]);
       return output;
@@ -99,7 +105,10 @@ function testPrograms(manual: Manual): void {
     await using cluster = await startCluster({ nodes: 1 });
     using client = new Client({ endpoints: cluster.endpoints });
     const [port] = await freePorts(1);
-    const { child, exited } = start(['main.mjs'], { KVCTL_ENDPOINTS: cluster.endpoints.join(), PORT: String(port) });
+    const { child, exited } = start([`main.${extension}`], {
+      KVCTL_ENDPOINTS: cluster.endpoints.join(),
+      PORT: String(port),
+    });
     const request = async (line: string): Promise<string> => {
       const [method = '', path] = line.split(' ');
       const response = await fetch(`http://127.0.0.1:${port}${path}`, { method });
@@ -146,8 +155,8 @@ function testPrograms(manual: Manual): void {
   });
 
   it('the tests pass, and each fails without the line that it is about', { timeout: 180_000 }, async () => {
-    expect(await runTests('dispatch', 'failover')).toEqual([0, expect.stringContaining('# pass 5')]);
-    const file = join(project, 'dispatch.mjs');
+    expect(await runTests(...tests)).toEqual([0, expect.stringContaining('# pass 5')]);
+    const file = join(project, `dispatch.${extension}`);
     let code = readFileSync(file, 'utf8');
     for (const [right, wrong] of [
       ['driver ? OFFER_MS', 'driver ? 100 * OFFER_MS'],
@@ -160,7 +169,7 @@ function testPrograms(manual: Manual): void {
       code = code.replace(right, wrong);
     }
     writeFileSync(file, code);
-    const [exitCode, output] = await runTests('dispatch', 'failover');
+    const [exitCode, output] = await runTests(...tests);
     expect([exitCode, output.match(/code: 'ERR_ASSERTION'/g)?.length]).toEqual([1, 5]);
   });
 }

@@ -62,6 +62,9 @@ const ENDLESS: readonly string[] = [
 /** An endless example passes if it runs for this long without an error. It goes on beside the following ones. */
 const RUN_MS = 1_000;
 
+/** With these options, the compiler refuses what Node.js cannot run by removing the types. */
+const PLAIN_NODE = { erasableSyntaxOnly: true, verbatimModuleSyntax: true };
+
 const MAIN = `
 import { setTimeout } from 'node:timers/promises';
 import { client } from './context.js';
@@ -115,7 +118,7 @@ function testExamples(manual: Manual): void {
       symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
     write('package.json', JSON.stringify({ type: 'module' }));
     const compilerOptions = { module: 'nodenext', target: 'es2022', lib: ['esnext'], types: ['node'], strict: true };
-    write('tsconfig.json', JSON.stringify({ compilerOptions: { ...compilerOptions, outDir: 'out' } }));
+    write('tsconfig.json', JSON.stringify({ compilerOptions: { ...compilerOptions, ...PLAIN_NODE, outDir: 'out' } }));
     write('context.ts', CONTEXT);
     write('files.ts', FILES);
     write('main.ts', MAIN);

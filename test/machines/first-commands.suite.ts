@@ -23,7 +23,7 @@ describe.runIf(IS_ROOT)('the first commands', () => {
     const [server = '', client = ''] = ['hexkeep', 'hexkeep-client'].map((name) =>
       join(folder, `${name}-${VERSION}.tgz`),
     );
-    await install(project, server, client, 'tsx');
+    await install(project, server, client);
   });
   afterAll(() => removeFolder(folder));
 

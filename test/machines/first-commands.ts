@@ -68,7 +68,7 @@ export async function runGettingStarted(machine: Machine): Promise<void> {
 
   for (const name of ['city.mts', 'worker.mts', 'call.mts'])
     await machine.write(name, blockOf(GUIDE, 'ts', `// ${name}\n`).code);
-  const workers = [1, 2].map(() => machine.spawn(terminal.pasted(inGuide('npx tsx worker.mts'))));
+  const workers = [1, 2].map(() => machine.spawn(terminal.pasted(inGuide('node worker.mts'))));
   const pids = await Promise.all(workers.map(async (job) => (await job.prints(/worker-(\d+) is serving/))[1]));
   const owners = await typeBlock('call.mts ada');
   const [, owner] = /^.*north.*worker-(\d+)/m.exec(owners) ?? expect.fail(`north has no owner in:\n${owners}`);

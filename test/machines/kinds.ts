@@ -77,9 +77,7 @@ export const KINDS: readonly Kind[] = [
     name: 'a hardened server: 256 open files, and a long TMPDIR without the right to execute',
     uid: 1000,
     setUp: `mkdir ${LONG_TMPDIR}; for path in ${LONG_TMPDIR} /dev/shm; do mount -t tmpfs -o noexec tmpfs $path; done`,
-    // The program tsx fails by itself there, because it creates a socket in TMPDIR. Its loader does not.
-    profile: `ulimit -n 256; export TMPDIR=${LONG_TMPDIR}
-      npx() { if [ "$1" = tsx ]; then node --import "$@"; else command npx "$@"; fi; }`,
+    profile: `ulimit -n 256; export TMPDIR=${LONG_TMPDIR}`,
     proof: 'test "$(ulimit -Hn)" = 256 && cp /bin/true "$TMPDIR" && ! "$TMPDIR/true"',
   },
 ];

@@ -24,13 +24,13 @@ export async function expectDispatcherWorks(project: string, name: 'hexkeep' | '
   const guide = readFileSync(join(ROOT, 'docs/guide/recipes/ownership.md'), 'utf8');
   const [, code = ''] = /^## A dispatcher$.*?^```ts\n(.*?)^```$/ms.exec(guide) ?? [];
   writeFileSync(join(project, 'dispatcher.mts'), code.replace("from 'hexkeep'", `from '${name}'`));
-  expect(await compile(project, '--module', 'nodenext', 'dispatcher.mts')).toBe('');
+  expect(await compile(project, '--module', 'nodenext', '--noEmit', 'dispatcher.mts')).toBe('');
 
   await using cluster = await Cluster.start({ kind: 'hexkeep', size: 1, flags: ['--compact-before-quota'] });
   using client = new Client({ endpoints: cluster.endpoints });
   await client.kv.put('cells/north/requests/ride-1', '');
   const env = { ...process.env, KVCTL_ENDPOINTS: cluster.endpoints.join() };
-  const child = spawn(process.execPath, ['dispatcher.mjs'], { cwd: project, env });
+  const child = spawn(process.execPath, ['dispatcher.mts'], { cwd: project, env });
   track(child);
   const closed = once(child, 'close');
   let printed = '';

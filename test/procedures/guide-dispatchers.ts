@@ -6,21 +6,18 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { rolldown } from 'rolldown';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
 import { ROOT } from '../support/harness/paths.js';
 import type { Access } from './guide-cluster.js';
 
-async function compile(folder: string, security: Omit<Access, 'endpoints'>): Promise<string> {
+function writeProgram(folder: string, security: Omit<Access, 'endpoints'>): string {
   const guide = readFileSync(join(ROOT, 'docs/guide/recipes/ownership.md'), 'utf8');
   const [, code] = /^```ts\n(.*?)^```$/ms.exec(guide) ?? [];
   if (code === undefined) throw new Error('the guide has no program');
-  const [input, file] = [join(folder, 'dispatcher.mts'), join(folder, 'dispatcher.mjs')];
-  writeFileSync(input, code.replace('Client.fromEnv(', `$&${JSON.stringify(security)}`));
+  const file = join(folder, 'dispatcher.mts');
+  writeFileSync(file, code.replace('Client.fromEnv(', `$&${JSON.stringify(security)}`));
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(ROOT, join(folder, 'node_modules', 'hexkeep'));
-  await using build = await rolldown({ input, platform: 'node', external: 'hexkeep' });
-  await build.write({ file, format: 'esm' });
   return file;
 }
 
@@ -33,7 +30,7 @@ export class GuideDispatchers {
   readonly #children: ChildProcess[] = [];
 
   async start(count: number, { endpoints, ...security }: Access): Promise<void> {
-    const file = await compile(this.#folder, security);
+    const file = writeProgram(this.#folder, security);
     const env = { ...process.env, KVCTL_ENDPOINTS: endpoints.join(',') };
     for (let i = 0; i < count; i++) {
       const child = spawn(process.execPath, [file], { stdio: ['ignore', 'pipe', 'pipe'], env });

@@ -40,7 +40,7 @@ export const textOfProgram = (id: string): string =>
 function resolve(specifier: string, from: string): string {
   if (/^hexkeep(-client)?$/.test(specifier)) return LIBRARY;
   if (!specifier.startsWith('.')) return specifier;
-  const firstLine = `// ${posix.basename(specifier, '.mjs')}.mts\n`;
+  const firstLine = `// ${posix.parse(specifier).name}.mts\n`;
   const block = scripts.find(({ code }) => code.startsWith(firstLine));
   return block?.id ?? posix.join(posix.dirname(from), specifier).replace(/\.js$/, '.ts');
 }
