@@ -61,6 +61,13 @@ const asn1 = await rolldown({ input: issuer, platform: 'node', external: isOwnIm
 bundles.push(await asn1.write({ file: issuer, format: 'esm' }));
 await asn1.close();
 
+// Inline the library that reads byte-order marks. It is an ES module too, and the client needs only one of its functions.
+const textFile = join('dist', 'src', 'text-file.js');
+const banner = `/*! Contains code of @exodus/bytes.\n\n${readFileSync(join('node_modules', '@exodus', 'bytes', 'LICENSE'))}*/`;
+const marks = await rolldown({ input: textFile, platform: 'node' });
+bundles.push(await marks.write({ file: textFile, format: 'esm', banner }));
+await marks.close();
+
 bundles.push((await import('./bundle-kvd.mjs')).kvdBundle);
 await import('./write-code-cache.mjs');
 

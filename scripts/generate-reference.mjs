@@ -59,7 +59,7 @@ changed. Write \`--flag=value\`, \`--flag value\` or \`-flag value\`; a boolean 
 
 Each flag has an environment variable, \`ETCD_\` and its name in capitals: \`${envName('data-dir')}\` for
 \`--data-dir\`. A flag overrides its variable. \`--config-file FILE\` reads a YAML file whose keys are the names of flags (and etcd's
-sections \`client-transport-security\`, \`peer-transport-security\` and \`socket-options\`), in UTF-8 or UTF-16; all other flags and variables
+sections \`client-transport-security\`, \`peer-transport-security\` and \`socket-options\`), in UTF-8 or in UTF-16 with a byte-order mark; all other flags and variables
 are ignored then.
 An unknown flag is a startup error. An unknown key or variable is ignored with a warning. A protection that would be
 ignored, is empty, is nearly spelled right or has no effect [stops the start](security.md#settings-that-stop-a-start).
@@ -97,7 +97,7 @@ or else \`ETCDCTL_ENDPOINTS\` for \`--endpoints\`; giving both a variable and it
 On a terminal, control characters appear as \`\\uXXXX\` and bytes that are not UTF-8 as \`\\xXX\`; values keep their line
 breaks and tabs. A pipe or file receives keys and values unchanged.
 
-Passwords and scripts on standard input may be UTF-8 or UTF-16, with or without a byte-order mark. Where etcdctl would
+Passwords and scripts on standard input may be UTF-8, or UTF-16 with a byte-order mark. Where etcdctl would
 ignore a part of its input, kvctl refuses the command before it sends anything:
 
 - an extra argument, such as the second word of an unquoted value;

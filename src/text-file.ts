@@ -1,25 +1,28 @@
-// Decodes a text file, whichever editor or shell wrote it.
+// Decodes a text file as browsers do: a byte-order mark names the encoding, and without one it is UTF-8.
 
-export type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 
-/** Detects the encoding as YAML does: by the byte-order mark, or by the zero byte of a first character in ASCII. */
-export function detectEncoding(bytes: Uint8Array): TextEncoding {
-  const [first, second] = bytes;
-  if (first === undefined || second === undefined) return 'utf-8';
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
-  return 'utf-8';
+/** The cause and the remedy for bytes that `decodeText` refuses. */
+export const NOT_TEXT = 'it is not text in UTF-8, or in UTF-16 with a byte-order mark: save it as UTF-8';
+
+/** The encoding that the byte-order mark at the start names, or undefined if there is none. */
+export const markedEncoding = (bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | undefined =>
+  getBOMEncoding(bytes) ?? undefined;
+
+const decode = (bytes: Uint8Array, fatal: boolean): string =>
+  new TextDecoder(markedEncoding(bytes), { fatal }).decode(bytes);
+
+/** Returns the text without its byte-order mark, or undefined if it has an invalid sequence or a NUL. */
+export function decodeText(bytes: Uint8Array): string | undefined {
+  try {
+    return withoutNul(decode(bytes, true));
+  } catch {
+    return undefined;
+  }
 }
 
-/** True if the file is UTF-16 or starts with a byte-order mark, so that its bytes differ from its text in UTF-8. */
-export function hasBomOrUtf16(bytes: Uint8Array): boolean {
-  return detectEncoding(bytes) !== 'utf-8' || (bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf);
-}
+/** Like `decodeText`, but an invalid sequence becomes U+FFFD. It is for ASCII formats whose comments may be in any encoding. */
+export const decodeTextLeniently = (bytes: Uint8Array): string | undefined => withoutNul(decode(bytes, false));
 
-/**
- * Decodes UTF-8, UTF-16LE or UTF-16BE and removes one leading byte-order mark. Line endings are left as they are.
- * Never throws: an invalid sequence becomes U+FFFD.
- */
-export function decodeTextFile(bytes: Uint8Array): string {
-  return new TextDecoder(detectEncoding(bytes)).decode(bytes);
-}
+/** No text has a NUL. UTF-16 without a mark has many, and can be valid UTF-8. */
+const withoutNul = (text: string): string | undefined => (text.includes('\0') ? undefined : text);

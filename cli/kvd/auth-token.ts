@@ -14,7 +14,7 @@ import { editDistance } from '../../src/client/base/nearest.js';
 import type { JwtSigner, NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { readUserFile } from '../../src/runtime/user-file.js';
-import { decodeTextFile, hasBomOrUtf16 } from '../../src/text-file.js';
+import { decodeText, decodeTextLeniently, markedEncoding, NOT_TEXT } from '../../src/text-file.js';
 import { durationFlagMs } from './duration.js';
 
 const JWT_TTL = '5m';
@@ -107,15 +107,16 @@ function signerOf(options: ReadonlyMap<string, string>, warn: Warn): JwtSigner {
   };
   const [secret, publicPem] = [read('priv-key'), read('pub-key')];
   if (algorithm.key === 'secret') return hmacSigner(name, algorithm, secret ?? fail(`${name} needs a priv-key`), warn);
-  const pem = (bytes: Buffer | undefined): Buffer | undefined => bytes && Buffer.from(decodeTextFile(bytes));
-  return keySigner(name, algorithm, warn, pem(secret), pem(publicPem));
+  const pem = (option: string, bytes: Buffer | undefined): Buffer | undefined =>
+    bytes && Buffer.from(decodeTextLeniently(bytes) ?? fail(`${option}: ${NOT_TEXT}`));
+  return keySigner(name, algorithm, warn, pem('priv-key', secret), pem('pub-key', publicPem));
 }
 
 function hmacSigner(algorithm: string, { hash }: Algorithm, secret: Buffer, warn: Warn): JwtSigner {
   if (secret.length === 0) fail('priv-key: the file is empty');
   // As in etcd, the secret is the file's raw bytes. Random bytes may start like a byte-order mark, so warn only if the
   // content is text.
-  if (hasBomOrUtf16(secret) && /^[\s!-~]+$/.test(decodeTextFile(secret))) {
+  if (markedEncoding(secret) !== undefined && /^[\s!-~]+$/.test(decodeText(secret) ?? '')) {
     warn(
       'priv-key has a byte-order mark or is UTF-16; all its bytes are the secret, so a program that has only its text signs differently',
     );

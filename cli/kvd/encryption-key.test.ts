@@ -24,7 +24,7 @@ describe('an encryption key', () => {
     ['in base64', `${BASE64}\n`],
     ['after a byte-order mark', `\uFEFF${HEX}\r\n`],
     ['in UTF-16, as PowerShell writes it', Buffer.from(`\uFEFF${BASE64}\r\n`, 'utf16le')],
-    ['in big-endian UTF-16', Buffer.from(HEX, 'utf16le').swap16()],
+    ['in big-endian UTF-16', Buffer.from(`\uFEFF${HEX}`, 'utf16le').swap16()],
     ['between empty lines', `\n${HEX}\r\r`],
     ['in base64 for URLs', KEY.toString('base64url')],
   ])('is accepted %s', (_form, content) => {
@@ -52,6 +52,7 @@ describe('an encryption key', () => {
     ['-----BEGIN PRIVATE KEY-----', 'FILE: it holds a key or certificate in PEM'],
     ['my password!', 'FILE: it holds 12 characters that are neither hex nor base64, and a key has 32'],
     [`${HEX}\nold\n`, 'FILE, line 2: it holds 2 bytes in base64 (or 3 raw bytes), and a key has 32'],
+    [Buffer.from(HEX, 'utf16le'), 'or in UTF-16 with a byte-order mark: save it as UTF-8'],
     [KEY.subarray(1), 'FILE: it holds 31 bytes, and a key has 32'],
   ])('is rejected if the file contains %j', (content, message) => {
     expect(() => read(content)).toThrow(message);

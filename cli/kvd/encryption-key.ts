@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import type { EncryptionConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { readUserFileAsync } from '../../src/runtime/user-file.js';
-import { decodeTextFile } from '../../src/text-file.js';
+import { decodeText, NOT_TEXT } from '../../src/text-file.js';
 import type { Reader } from './tls.js';
 
 const KEY_BYTES = 32;
@@ -41,19 +41,20 @@ function whyInvalid(text: string): string {
  * ConfigError that never quotes the content.
  */
 export function keysIn(content: Buffer, from: string): readonly Buffer[] {
-  const bytes = content.toString('latin1');
-  const text = /^[\s!-~]*$/.test(bytes) ? bytes : decodeTextFile(content);
-  const lines = text
+  const text = decodeText(content);
+  const lines = (text ?? '')
     .trimEnd()
     .split(/\r\n?|\n/)
     .map((line) => line.trim());
   const keys = lines.filter((line) => line !== '').map(decoded);
   if (keys.length > 0 && keys.every((key) => key !== undefined)) return keys;
+  const bytes = content.toString('latin1');
   const raw = bytes.length === KEY_BYTES ? bytes : bytes.replace(/\r?\n$/, '');
   // 32 hex digits have the length of a raw key, but are only half of a hex key, so they are rejected.
   if (raw.length === KEY_BYTES && !/^[0-9a-f]+$/i.test(raw)) return [Buffer.from(raw, 'latin1')];
-  if (/[^\t\n\r -~]/.test(text))
-    throw new ConfigError(`${from}: it holds ${content.length} bytes, and a key has ${KEY_BYTES}: ${KEY_HINT}`);
+  const notRaw = `${from}: it holds ${content.length} bytes, and a key has ${KEY_BYTES}`;
+  if (text === undefined) throw new ConfigError(`${notRaw}. If it has a key in hex or base64, ${NOT_TEXT}`);
+  if (/[^\t\n\r -~]/.test(text)) throw new ConfigError(`${notRaw}: ${KEY_HINT}`);
   const at = lines.findIndex((line) => line !== '' && decoded(line) === undefined);
   const line = lines.length > 1 ? `, line ${at + 1}` : '';
   throw new ConfigError(`${from}${line}: ${whyInvalid(lines[at] ?? '')}: ${KEY_HINT}`);

@@ -11,6 +11,8 @@ import { readLockFile } from './lock-file.mjs';
 import { dependencyGraph, SBOM, sbomOf } from './sbom.mjs';
 
 const NAME = 'hexkeep-client';
+/** The packages whose code the build has copied into the library's modules. */
+const INLINED = ['node_modules/@exodus/bytes'];
 const ENTRIES = ['.', './grpc'];
 /** The specifier of an import, of an export from another module, or of a call of `require`. */
 const SPECIFIER = /(?:\bfrom |^import |\b(?:import|require)\()["']([^"']+)["']/gm;
@@ -84,7 +86,9 @@ function stage(folder) {
 
   const lock = readLockFile().set('', manifest);
   const graph = dependencyGraph(lock);
-  write(SBOM, sbomOf(lock, graph));
+  const listed = new Map(graph).set('', [...graph.get(''), ...INLINED]);
+  for (const path of INLINED) listed.set(path, []);
+  write(SBOM, sbomOf(lock, listed));
   // proto-loader needs all of protobufjs, but has a copy of its own as long as it asks for another version.
   const isProtobufShared = [...graph].some(([path, loaded]) => path !== '' && loaded.includes(PROTOBUF));
   const omitted = isProtobufShared ? [] : PROTOBUF_UNUSED;

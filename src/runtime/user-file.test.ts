@@ -23,9 +23,9 @@ describe.each([
   ['readUserFile', async (path: string) => readUserFile('--flag', path)],
   ['readUserFileAsync', (path: string) => readUserFileAsync('--flag', path)],
 ])('%s', (_name, read) => {
-  test.each(Object.entries(ENCODINGS))('reads %s with any line ending, with or without a mark', async (_, encode) => {
+  test.each(Object.entries(ENCODINGS))('reads %s with any line ending', async (encoding, encode) => {
     const text = `{ "pä✓": 1,\n"b": "${'x'.repeat(70_000)}" }\n`;
-    for (const mark of ['', '\ufeff']) {
+    for (const mark of encoding === 'UTF-8' ? ['', '\ufeff'] : ['\ufeff']) {
       for (const ending of ['\n', '\r\n', '\r']) {
         const bytes = encode(mark + text.replaceAll('\n', ending));
         const file = await read(saved(bytes));
@@ -46,7 +46,9 @@ describe.each([
 });
 
 test.each<[string | Uint8Array, (file: UserFile) => unknown, RegExp]>([
-  [Buffer.from('pä', 'latin1'), (file) => file.firstLine(), /file: it is not text in UTF-8 or UTF-16/],
+  [Buffer.from('pä', 'latin1'), (file) => file.firstLine(), /file: it is not text in UTF-8, or in UTF-16/],
+  [Buffer.from('secret', 'utf16le'), (file) => file.firstLine(), /UTF-16 with a byte-order mark: save it as UTF-8$/],
+  [Buffer.from('\ufeff\ud800a', 'utf16le'), (file) => file.firstLine(), /file: it is not text/],
   ['ab\0c', (file) => file.text(), /file: it is not text/],
   ['\r\nsecret', (file) => file.firstLine(), /file: its first line is empty$/],
   ['{\r\n"a": 1,\r\n}', (file) => file.json(), /file: it is not valid JSON in line 3: /],

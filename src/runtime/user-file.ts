@@ -5,7 +5,7 @@ import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { ConfigError } from '../errors.js';
 import { invisibleEndOf } from '../terminal-text.js';
-import { detectEncoding } from '../text-file.js';
+import { decodeText, NOT_TEXT } from '../text-file.js';
 
 /** Far more than any such file has. A snapshot or /dev/urandom, named by mistake, must not fill the memory. */
 const FILE_BYTES_MAX = 32 * 2 ** 20;
@@ -22,16 +22,9 @@ export class UserFile {
     this.bytes = bytes;
   }
 
-  /** Decodes UTF-8 or UTF-16, without a byte-order mark and with `\n` for every line ending. Throws ConfigError. */
+  /** Returns the text without a byte-order mark, and with `\n` for every line ending. Throws ConfigError. */
   text(): string {
-    let text: string | undefined;
-    try {
-      text = new TextDecoder(detectEncoding(this.bytes), { fatal: true }).decode(this.bytes);
-    } catch {
-      // An invalid sequence gets the same error as a NUL.
-    }
-    if (text === undefined || text.includes('\0'))
-      this.fail('it is not text in UTF-8 or UTF-16: save it as one of them');
+    const text = decodeText(this.bytes) ?? this.fail(NOT_TEXT);
     return text.replace(/\r\n?/g, '\n');
   }
 

@@ -15,16 +15,14 @@ const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
 describe.each<[string, (pem: string) => Buffer]>([
   ['UTF-16 with a byte-order mark and CRLF', (pem) => utf16(`\ufeff${pem.replaceAll('\n', '\r\n')}`)],
   ['big-endian UTF-16', (pem) => utf16(`\ufeff${pem}`).swap16()],
-  ['UTF-16 without a byte-order mark', utf16],
   ['UTF-8 with a byte-order mark', (pem) => Buffer.from(`\ufeff${pem}`)],
+  ['UTF-8, with a comment in Latin-1', (pem) => Buffer.from(`# Zürich\n${pem}`, 'latin1')],
   ['no final newline', (pem) => Buffer.from(pem.trim())],
   ['text around the blocks', (pem) => Buffer.from(`Bag Attributes\n  name: Zürich, NOT ENCRYPTED\n${pem}-----\n`)],
 ])('PEM in %s', (_, encode) => {
   it('yields its blocks, also from concatenated files', () => {
     const file = Buffer.concat([own.cert, own.key, ca].map(encode));
     expect([chainIn(file), privateKeyIn(file)]).toEqual([own.cert + ca, { pem: own.key }]);
-    // A program has read the file as UTF-8.
-    expect(chainIn(file.toString('utf8'))).toBe(own.cert + ca);
   });
 
   it('is accepted by a server and by a client', async () => {
@@ -37,6 +35,22 @@ describe.each<[string, (pem: string) => Buffer]>([
     expect(identity.server({} as Logger)).toMatchObject({ cert: own.cert, key: own.key, ca: [ca] });
     expect(() => createSecurer({ cert, key, ca: trusted }, 'localhost', [])).not.toThrow();
   });
+});
+
+it('a string may have a byte-order mark', () => {
+  expect(chainIn(`\ufeff${own.cert}\ufeff${ca}`)).toBe(own.cert + ca);
+});
+
+it.each<[string, string | Buffer]>([
+  ['UTF-16 without a byte-order mark', utf16(ca)],
+  ['UTF-16 that a program has read as UTF-8', utf16(`\ufeff${ca}`).toString()],
+  ['UTF-8 followed by UTF-16', Buffer.concat([Buffer.from(own.cert), utf16(ca)])],
+  ['UTF-16 followed by UTF-8', Buffer.concat([utf16(`\ufeff${own.cert}`), Buffer.from(ca)])],
+])('PEM in %s is refused with the cause', async (_, content) => {
+  const cause = /no certificate in PEM; it is not text in UTF-8, or in UTF-16 with a byte-order mark/;
+  expect(() => createSecurer({ ca: content }, 'localhost', [])).toThrow(cause);
+  const files = { certFile: authority.write('cert', content), keyFile: authority.write('key', own.key) };
+  await expect(TlsIdentity.open(files)).rejects.toThrow(cause);
 });
 
 it('a CA that is commented out is not trusted', () => {

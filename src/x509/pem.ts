@@ -1,4 +1,6 @@
-// Reads PEM as editors and shells write it: UTF-8 or UTF-16, with byte-order marks, CRLF, and text between the blocks.
+// Reads PEM as editors and shells write it: with byte-order marks, CRLF, and text between the blocks.
+
+import { decodeTextLeniently, markedEncoding, NOT_TEXT } from '../text-file.js';
 
 export interface PemBlock {
   /** The words after BEGIN. */
@@ -8,17 +10,23 @@ export interface PemBlock {
   readonly isEncrypted: boolean;
 }
 
-/** PEM is ASCII. Dropping NUL and all other characters decodes UTF-16 of either byte order, even in concatenated files. */
-function asciiOf(input: string | Uint8Array): string {
-  const text = typeof input === 'string' ? input : Buffer.from(input).toString('latin1');
-  return text.replaceAll('\0', '').replace(/[\u0080-\uffff]/g, '');
+/** Undefined if the input is no text, or joins files in different encodings, of which some would be ignored. */
+function textOf(input: string | Uint8Array): string | undefined {
+  const bytes = Buffer.from(input);
+  if (markedEncoding(bytes)?.startsWith('utf-16') && bytes.includes('-----BEGIN ')) return undefined;
+  // Files that were joined have a byte-order mark each.
+  return decodeTextLeniently(bytes)?.replaceAll('\ufeff', '');
 }
+
+/** The end of a message about input in which no block was found. It is empty unless the encoding is the cause. */
+export const encodingHint = (input: string | Uint8Array): string =>
+  textOf(input) === undefined ? `; ${NOT_TEXT}` : '';
 
 /** A block begins at the start of a line, so one that is commented out is ignored, or directly after another block. */
 const BEGIN = /(?<=^|^-----END [A-Z0-9 ]+-----)-----BEGIN /m;
 
 export function pemBlocks(input: string | Uint8Array): PemBlock[] {
-  const [, ...parts] = `\n${asciiOf(input)}`.split(BEGIN);
+  const [, ...parts] = `\n${textOf(input) ?? ''}`.split(BEGIN);
   return parts.map((part) => {
     const label = /^[A-Z0-9 ]*(?=-----)/.exec(part)?.[0] ?? '';
     const end = part.indexOf(`-----END ${label}-----`);
@@ -33,7 +41,7 @@ export function pemBlocks(input: string | Uint8Array): PemBlock[] {
 
 /** Whether the last block has begun, but not ended. */
 export function endsInsideBlock(input: string | Uint8Array): boolean {
-  const last = `\n${asciiOf(input)}`.split(BEGIN).slice(1).at(-1);
+  const last = `\n${textOf(input) ?? ''}`.split(BEGIN).slice(1).at(-1);
   return last !== undefined && !/-----END [A-Z0-9 ]+-----/.test(last);
 }
 

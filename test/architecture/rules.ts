@@ -92,6 +92,7 @@ const LAYER_MODULES: Readonly<Record<string, ReadonlySet<string>>> = {
     'node:tls',
   ]),
   [X509]: new Set(['node:crypto', 'node:fs', 'node:net', 'node:path', 'node:tls']),
+  'text-file': new Set(['@exodus/bytes/encoding-lite.js']),
   server: new Set(['protobufjs', 'protobufjs/ext/descriptor.js']),
   observability: new Set(['@prometheus-io/client']),
 };
@@ -143,7 +144,7 @@ const isOneOf = (list: readonly string[], name: string): boolean => list.include
 export function forbidden(from: string, to: string): string | undefined {
   if (to === 'outside') return 'programs and tests import the sources, never the reverse';
   if (from === to) return undefined;
-  if (from === X509) return 'x509/ imports nothing of ours';
+  if (from === X509) return to === 'text-file' ? undefined : 'x509/ imports nothing of ours but text-file.ts';
   if (to === X509) return from === 'net' || from === 'client' ? undefined : 'only net/ and client/ verify certificates';
   if (to === TIMER)
     return WITH_EFFECTS.has(from) ? undefined : 'only runtime/, disk/, net/ and client/ make timers: take the port';

@@ -48,7 +48,7 @@ describe('the client package', () => {
     const installed = Object.keys(read('package-lock.json').packages).map((path) => path.split('node_modules/').at(-1));
     const { metadata, components } = read('node_modules/hexkeep-client/dist/sbom.cdx.json');
     const listed = [metadata.component, ...components].map(({ name }) => name);
-    expect(new Set(listed)).toEqual(new Set(installed.slice(1)));
+    expect(new Set(listed)).toEqual(new Set([...installed.slice(1), '@exodus/bytes']));
 
     const exported = (cwd: string, name: string) =>
       output(cwd, process.execPath, '--input-type=module', '-e', exportsOf(name));

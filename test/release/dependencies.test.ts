@@ -58,7 +58,9 @@ const rejection = (problem: RegExp): object => ({
 describe('the SBOM', () => {
   it('lists the development dependencies that the build copies, and the addons of all platforms, but no tools', () => {
     const names = readSbom().components.map(({ name }) => name);
-    expect(names).toEqual(expect.arrayContaining(['uplot', 'diff', 'h3-js', '@node-rs/bcrypt-darwin-arm64']));
+    expect(names).toEqual(
+      expect.arrayContaining(['uplot', 'diff', 'h3-js', '@exodus/bytes', '@node-rs/bcrypt-darwin-arm64']),
+    );
     expect(names.filter((name) => ['typescript', 'vitest', 'etcd3'].includes(name))).toEqual([]);
   });
 

@@ -55,7 +55,16 @@ test.each(['one', ' one \n\n', 'one\r\none\r\n'])('the password file %j loses no
 });
 
 test('a password in Latin-1 is refused', async () => {
-  await expect(password(Buffer.from('päss', 'latin1'))).rejects.toThrow('not valid UTF-8');
+  await expect(password(Buffer.from('päss', 'latin1'))).rejects.toThrow('standard input: it is not text in UTF-8');
+});
+
+test.each([
+  ['UTF-16LE without a mark', (text: string) => Buffer.from(text, 'utf16le')],
+  ['UTF-16BE without a mark', (text: string) => Buffer.from(text, 'utf16le').swap16()],
+  ['invalid UTF-16', (text: string) => Buffer.from(`\ufeff\ud800${text}`, 'utf16le')],
+])('a password or a script in %s is refused with the cause', async (_, encode) => {
+  await expect(password(encode('secret\n'))).rejects.toThrow('UTF-16 with a byte-order mark');
+  await expect(script(encode('\nput k v\n\n\n'))).rejects.toThrow('UTF-16 with a byte-order mark');
 });
 
 test.each([

@@ -1,15 +1,13 @@
 // Reads standard input: scripts, passwords and values, whichever editor or shell wrote them.
 
-import { isUtf8 } from 'node:buffer';
 import { readSync } from 'node:fs';
-import { decodeTextFile, detectEncoding, hasBomOrUtf16 } from '../../../src/text-file.js';
+import { decodeText, markedEncoding, NOT_TEXT } from '../../../src/text-file.js';
 import { startTimer } from '../../../src/timer.js';
 import { refuse } from '../exit.js';
 import { fromBytes, fromUtf8, type Warn } from '../text.js';
 
-/** The byte-order marks of UTF-8, UTF-16LE and UTF-16BE, as byte strings. */
-const UTF8_BOM = '\xef\xbb\xbf';
-const BOMS = [UTF8_BOM, '\xff\xfe', '\xfe\xff'];
+/** The size of UTF-8's byte-order mark, which is the longest. */
+const MARK_BYTES = 3;
 const NEWLINE = 0x0a;
 const CHUNK_BYTES = 65_536;
 const RETRY_MS = 10;
@@ -38,25 +36,38 @@ export function readStdin(): Buffer {
   return Buffer.concat(chunks);
 }
 
-/** Returns the next line of standard input as text, or undefined at its end. Later lines stay unread, for `txn`. */
+/** Decodes what was read from standard input. Throws ExitError. */
+export const inputText = (bytes: Uint8Array): string => decodeText(bytes) ?? refuse(`standard input: ${NOT_TEXT}`);
+
+/** The byte-order mark of UTF-16 that `readStdinLine` has taken from standard input. It applies to the rest, too. */
+let takenMark: Buffer = Buffer.alloc(0);
+const withMark = (bytes: Buffer): Buffer => (markedEncoding(bytes) ? bytes : Buffer.concat([takenMark, bytes]));
+
+/**
+ * Returns the next line of standard input as text, or undefined at its end. Later lines stay unread, for `txn`.
+ * Throws ExitError.
+ */
 export function readStdinLine(): string | undefined {
   const bytes: number[] = [];
   const byte = Buffer.alloc(1);
   while (bytes.at(-1) !== NEWLINE && readSome(byte) === 1) bytes.push(...byte);
+  if (bytes.length === 0) return undefined;
+  let line = withMark(Buffer.from(bytes));
+  const encoding = markedEncoding(line);
+  if (encoding?.startsWith('utf-16')) takenMark = line.subarray(0, 2);
   // In UTF-16LE, a zero byte follows the newline.
-  if (detectEncoding(Buffer.from(bytes)) === 'utf-16le' && readSome(byte) === 1) bytes.push(...byte);
-  return bytes.length === 0 ? undefined : decodeTextFile(Buffer.from(bytes)).replace(/\r?\n$/, '');
+  if (encoding === 'utf-16le' && readSome(byte) === 1) line = Buffer.concat([line, byte]);
+  return inputText(line).replace(/\r?\n$/, '');
 }
 
 /** Returns a value as a byte string. Values may be binary, so a byte-order mark is reported and never removed. */
 export function parseValue(bytes: Uint8Array, warn: Warn): string {
-  const value = fromBytes(bytes);
-  const bom = BOMS.find((each) => value.startsWith(each));
-  if (bom !== undefined) {
-    const encoding = bom === UTF8_BOM ? 'UTF-8' : 'UTF-16';
+  const encoding = markedEncoding(bytes)
+    ?.replace(/[lb]e$/, '')
+    .toUpperCase();
+  if (encoding !== undefined)
     warn(`the value starts with a ${encoding} byte-order mark; it is stored byte for byte, as in etcdctl`);
-  }
-  return value;
+  return fromBytes(bytes);
 }
 
 /**
@@ -64,9 +75,7 @@ export function parseValue(bytes: Uint8Array, warn: Warn): string {
  * another password than the same script has set there. Throws ExitError. Messages never quote the input.
  */
 export function parsePassword(bytes: Uint8Array, warn: Warn): string {
-  const text = decodeTextFile(bytes);
-  const isValid = detectEncoding(bytes) === 'utf-8' ? isUtf8(bytes) : !/[\0\ufffd]/.test(text);
-  if (!isValid) refuse('the password on standard input is not valid UTF-8 or UTF-16; save the file as UTF-8');
+  const text = inputText(bytes);
   const [, password = '', rest = ''] = /^[^\S\r\n]*(\S*)(.*)$/s.exec(text) ?? [];
   if (password === '')
     refuse('the first line of standard input has no password; "user add --no-password" creates a user without one');
@@ -76,27 +85,42 @@ export function parsePassword(bytes: Uint8Array, warn: Warn): string {
     refuse(
       'the text after the first word of standard input would be ignored: for a password with spaces, leave out --interactive=false and write it on two lines',
     );
-  if (hasBomOrUtf16(bytes)) warn('standard input has a byte-order mark or is UTF-16; the password is its decoded text');
+  if (markedEncoding(bytes) !== undefined)
+    warn('standard input has a byte-order mark or is UTF-16; the password is its decoded text');
   return password;
+}
+
+/** Returns the function that converts each chunk of a script that begins with `head`, and that throws ExitError. */
+function converterFor(head: Buffer): (chunk: Uint8Array) => string {
+  const encoding = markedEncoding(head);
+  // A script without a mark may contain binary values, but it begins with a word or an empty line.
+  if (encoding === undefined && head.subarray(0, 2).includes(0)) refuse(`standard input: ${NOT_TEXT}`);
+  if (encoding === undefined || encoding === 'utf-8') return fromBytes;
+  const decoder = new TextDecoder(encoding, { fatal: true });
+  return (chunk) => {
+    try {
+      return fromUtf8(decoder.decode(chunk, { stream: true }));
+    } catch {
+      return refuse(`standard input: ${NOT_TEXT}`);
+    }
+  };
 }
 
 /** Converts a stream of text to byte strings without a byte-order mark. UTF-16 becomes UTF-8; other bytes pass unchanged. */
 async function* decodeChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
-  let head = Buffer.alloc(0);
-  let decode: ((chunk: Uint8Array) => string) | undefined;
+  let head: Buffer = Buffer.alloc(0);
+  let convert: ((chunk: Uint8Array) => string) | undefined;
   for await (const chunk of chunks) {
-    if (decode !== undefined) {
-      yield decode(chunk);
+    if (convert !== undefined) {
+      yield convert(chunk);
       continue;
     }
     head = Buffer.concat([head, chunk]);
-    const start = fromBytes(head);
-    // Wait only for the rest of a byte-order mark: a single newline typed at a prompt must be delivered at once.
-    if (BOMS.some((bom) => bom.length > start.length && bom.startsWith(start))) continue;
-    const encoding = detectEncoding(head);
-    const decoder = new TextDecoder(encoding);
-    decode = encoding === 'utf-8' ? fromBytes : (bytes) => fromUtf8(decoder.decode(bytes, { stream: true }));
-    yield start.startsWith(UTF8_BOM) ? start.slice(UTF8_BOM.length) : decode(head);
+    // A single newline typed at a prompt must be delivered at once.
+    if (head.length < MARK_BYTES && !head.includes(NEWLINE)) continue;
+    head = withMark(head);
+    convert = converterFor(head);
+    yield convert(markedEncoding(head) === 'utf-8' ? head.subarray(MARK_BYTES) : head);
   }
 }
 

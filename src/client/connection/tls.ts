@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { startTimer } from '../../timer.js';
 import { connectVerified } from '../../x509/connect.js';
-import { chainIn, privateKeyIn } from '../../x509/pem.js';
+import { chainIn, encodingHint, privateKeyIn } from '../../x509/pem.js';
 import { type Environment, systemCasForOpenSsl, systemStore } from '../../x509/system-store.js';
 import { TrustStore } from '../../x509/trust-store.js';
 import { checkOptions, pem } from '../base/arguments.js';
@@ -12,8 +12,10 @@ import { messageOf, reporterOf } from '../base/callbacks.js';
 import type { Certificates, TlsOptions } from '../base/environment.js';
 
 /** The name of a file in the place of what it holds is a common mistake. */
-const hintFor = (given: string | Uint8Array | undefined): string =>
-  typeof given === 'string' && /^[^\n]+\.\w+$/.test(given) ? ': pass the contents of the file, not its name' : '';
+const hintFor = (given: string | Uint8Array): string =>
+  typeof given === 'string' && /^[^\n]+\.\w+$/.test(given)
+    ? ': pass the contents of the file, not its name'
+    : encodingHint(given);
 
 function ownPair({ cert, key }: TlsOptions): { readonly cert?: string; readonly key?: string } {
   if (cert === undefined) {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ConfigError } from '../../errors.js';
 import { isMissing } from '../../runtime/io-errors.js';
 import { readUserFileAsync } from '../../runtime/user-file.js';
-import { decodeTextFile } from '../../text-file.js';
+import { decodeTextLeniently, NOT_TEXT } from '../../text-file.js';
 import type { Environment } from '../../x509/system-store.js';
 
 export interface AwsConfig {
@@ -62,13 +62,13 @@ async function readSections(env: Environment, variable: string, fallback: string
     if (!isMissing(error) && env[variable]) throw error;
   });
   // Other tools own these files, so a comment in another encoding must not stop a member.
-  return parseSections(file === undefined ? '' : decodeTextFile(file.bytes));
+  return parseSections(file === undefined ? '' : (decodeTextLeniently(file.bytes) ?? file.fail(NOT_TEXT)));
 }
 
 async function readCa([value, name]: Setting, env: Environment): Promise<string | undefined> {
   if (value === '') return undefined;
   const file = await readUserFileAsync(name, inHome(value, env));
-  const text = decodeTextFile(file.bytes);
+  const text = decodeTextLeniently(file.bytes) ?? file.fail(NOT_TEXT);
   return text.includes('BEGIN CERTIFICATE') ? text : file.fail('it has no certificate in PEM');
 }
 

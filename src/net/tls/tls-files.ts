@@ -3,7 +3,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { ConfigError } from '../../errors.js';
 import { Certificate } from '../../x509/certificate.js';
-import { chainIn, endsInsideBlock, pemBlocks, privateKeyIn } from '../../x509/pem.js';
+import { chainIn, encodingHint, endsInsideBlock, pemBlocks, privateKeyIn } from '../../x509/pem.js';
 import { TrustStore } from '../../x509/trust-store.js';
 import { Revocations } from './revocations.js';
 import type { WatchedFile } from './watched-file.js';
@@ -28,7 +28,7 @@ export interface TrustFile {
 }
 
 function noCertificate(what: string, path: string, file: Buffer): ConfigError {
-  const instead = privateKeyIn(file) === 'missing' ? '' : ', but a private key';
+  const instead = privateKeyIn(file) === 'missing' ? encodingHint(file) : ', but a private key';
   return new ConfigError(`${what} ${path}: it holds no certificate in PEM${instead}`);
 }
 
@@ -55,7 +55,7 @@ function keyIn({ path, bytes }: WatchedFile): { readonly pem: string; readonly k
   try {
     return { pem, key: createPrivateKey(pem) };
   } catch {
-    throw new ConfigError(`key ${path}: it holds no private key in PEM`);
+    throw new ConfigError(`key ${path}: it holds no private key in PEM${encodingHint(bytes)}`);
   }
 }
 
@@ -82,7 +82,9 @@ export function revocationsIn({ path, bytes }: WatchedFile): Revocations {
   try {
     return Revocations.parse(bytes);
   } catch {
-    throw new ConfigError(`revocation list ${path}: the file is not a valid revocation list in PEM or DER`);
+    throw new ConfigError(
+      `revocation list ${path}: the file is not a valid revocation list in PEM or DER${encodingHint(bytes)}`,
+    );
   }
 }
 

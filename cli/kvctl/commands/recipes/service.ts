@@ -10,11 +10,10 @@ import { callNameOf, decodeSend, type StoredSend } from '../../../../src/client/
 import { readerOf } from '../../../../src/client/recipes/shared/connection-reader.js';
 import { ageMsOf, textAfter, utf8 } from '../../../../src/client/recipes/shared/reader.js';
 import { escapeControlCharacters } from '../../../../src/terminal-text.js';
-import { decodeTextFile } from '../../../../src/text-file.js';
 import { Exit, ExitError, refuse } from '../../exit.js';
 import type { ReportRecord } from '../../output/report.js';
 import { untilInterrupted } from '../../process/signals.js';
-import { readStdin } from '../../syntax/input.js';
+import { inputText, readStdin } from '../../syntax/input.js';
 import { fromUtf8, toUtf8 } from '../../text.js';
 import { limited, onRecipe, print, printCount, requireGroup, type Target } from './command.js';
 import { seconds } from './records.js';
@@ -36,8 +35,9 @@ function split(path: string): [name: string, id: string] {
 
 function inputOf(given: string | undefined): unknown {
   if (given === undefined) return undefined;
+  const text = given === '-' ? inputText(readStdin()) : given;
   try {
-    return JSON.parse(given === '-' ? decodeTextFile(readStdin()) : given);
+    return JSON.parse(text);
   } catch {
     return refuse(`the input is not JSON, such as '{"id":7}' or '"north"'`);
   }
