@@ -42,6 +42,7 @@ export class MemberBackup {
   readonly #services: Services;
   readonly #isConnected: (id: bigint) => boolean;
   readonly #runner: BackupRunner;
+  #isStarted = false;
   #isClosed = false;
   #role: { readonly isWriter: boolean; readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
 
@@ -69,6 +70,7 @@ export class MemberBackup {
 
   /** Call it once the member has joined its cluster. */
   start(): this {
+    this.#isStarted = true;
     this.#services.jobs.onEveryMember('backup-role', backupLimits.roleCheckMs, () => this.#checkRole());
     return this;
   }
@@ -80,6 +82,8 @@ export class MemberBackup {
   async complete(isLeaving: (id: bigint) => boolean): Promise<void> {
     const { clusterId, memberId: self, router, revisions, runtime } = this.#services;
     const { memberTable, standby } = router.system.store;
+    // A member that stops soon after its start has acknowledged writes before the first check of its role.
+    if (this.#isStarted && this.#role === undefined) this.#checkRole();
     if (this.#role === undefined || standby.phase === StandbyPhase.loading) return;
     const formQuorum = (has: (id: bigint) => boolean): boolean => isQuorum(router.system.store.confState, has);
     const known = (): number => Math.max(revisions?.known ?? 0, ...router.inUse.map(({ store }) => store.revision));

@@ -12,7 +12,7 @@ import { createNodeConfig } from '../../../src/node/node-config.js';
 const WAIT_MS = 60_000;
 
 /** A cluster with a backup, in which every member has a client that writes until its member stops. */
-async function busy(seed: number, size: number, partitions: number) {
+async function busy(seed: number, size: number, partitions: number, { idleMs, busyMs } = { idleMs: 2_000, busyMs: 700 }) {
   const cluster = new SimCluster(seed, size);
   const { world, names } = cluster;
   const store = new MemoryStore();
@@ -30,7 +30,7 @@ async function busy(seed: number, size: number, partitions: number) {
   });
   const nodes = await world.wait(Promise.all(starting), WAIT_MS);
   await world.wait(Promise.all(nodes.map(({ ready }) => ready)), WAIT_MS);
-  await world.advance(2_000);
+  await world.advance(idleMs);
   const clients = names.map((name) => cluster.client(`to-${name}`, { endpoints: [`${name}:2379`] }));
   const written = { revision: 0, pauses: false };
   for (const [i, { kv }] of clients.entries()) {
@@ -42,7 +42,7 @@ async function busy(seed: number, size: number, partitions: number) {
       }
     })().catch(() => {});
   }
-  await world.advance(700);
+  await world.advance(busyMs);
   return {
     world,
     store,
@@ -71,6 +71,16 @@ it.each([
   expect(scene.written.revision).toBeGreaterThan(20);
   expect((await scene.end())?.revision).toBeGreaterThanOrEqual(scene.written.revision);
 });
+
+it.each([1, 3].flatMap((size) => [100, 200, 300, 400, 600].map((busyMs) => [size, busyMs] as const)))(
+  'a cluster of %i that stops %i ms after its start has all its writes in the backup',
+  async (size, busyMs) => {
+    const scene = await busy(size + busyMs, size, 1, { idleMs: 0, busyMs });
+    expect(await scene.stop(...Array(size).keys())).toBeLessThan(3_000);
+    expect(scene.written.revision).toBeGreaterThan(1);
+    expect((await scene.end())?.revision).toBeGreaterThanOrEqual(scene.written.revision);
+  },
+);
 
 it('a member does not wait for the later writes of the others, nor for a quorum that has gone', async () => {
   const scene = await busy(4, 3, 1);
