@@ -11,6 +11,8 @@ export interface KnownHistory {
   readonly revision: number;
   /** When the data was written or saved, by the clocks of that time. 0 if unknown. */
   readonly timeMs: number;
+  /** The modification time of the data's file. It stands in for the time that a snapshot in etcd's format lacks. */
+  readonly fileTimeMs?: number;
 }
 
 export interface AutomaticContinuation {

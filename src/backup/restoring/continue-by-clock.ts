@@ -28,7 +28,7 @@ export function continueByClock(
   const flagFor = (at: number): string => `--continue-at=${at}${isOnlyMember ? '' : ' for every member'}`;
   const known = {
     revision: Math.max(head.revision, recorded.revision),
-    timeMs: Math.max(head.timeMs, recorded.timeMs),
+    timeMs: Math.max(head.timeMs, recorded.timeMs) || (recorded.fileTimeMs ?? 0),
   };
   const { revision, warning } = automaticContinuation(known, wallMs, flagFor);
   if (isOnlyMember) return { continueAt: revision, warning };

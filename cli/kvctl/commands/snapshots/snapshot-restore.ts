@@ -1,5 +1,6 @@
 // `snapshot restore`: creates the data directory for a member of a new cluster.
 
+import { stat } from 'node:fs/promises';
 import type { KnownHistory } from '../../../../src/backup/continuation.js';
 import { placementText } from '../../../../src/backup/first-layout.js';
 import { type Restored, restore as restoreInto } from '../../../../src/backup/restore.js';
@@ -207,10 +208,23 @@ export async function restoreFrom(flags: RestoreFlags, open: () => Promise<Opene
   }
 }
 
+/** etcd had no snapshots before this time. Archives and container images give their files such a time in place of the real one. */
+const FILE_TIME_MS_MIN = Date.UTC(2016, 0);
+
+/** Returns 0 if the file has no real modification time. */
+async function fileTimeOf(path: string): Promise<number> {
+  const { mtimeMs } = await stat(path).catch(() => ({ mtimeMs: 0 }));
+  return mtimeMs < FILE_TIME_MS_MIN ? 0 : mtimeMs;
+}
+
 export const restore: Run = async (context, [name = '']) => {
   const flags = context.options<RestoreFlags & KeyFlag & { readonly skipHashCheck: boolean }>();
   const record = new RestoreRecord(toUtf8(name));
-  const recorded = async (): Promise<KnownHistory> => ({ revision: await record.highest(), timeMs: 0 });
+  const recorded = async (): Promise<KnownHistory> => ({
+    revision: await record.highest(),
+    timeMs: 0,
+    fileTimeMs: await fileTimeOf(toUtf8(name)),
+  });
   const { continuesAt } = await restoreFrom(flags, async () => ({ source: await openSnapshot(name, flags), recorded }));
   if (usesClock(flags) || flags.continueAt !== 0)
     await record.add(continuesAt, toUtf8(flags.name), givenRevisionOf(flags) !== undefined);
