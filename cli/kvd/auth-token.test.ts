@@ -54,7 +54,7 @@ describe('--auth-token', () => {
   });
 
   it.each([
-    ['HS256', 'priv-key=@secret'],
+    ['HS256', 'priv-key=@long.key'],
     ['RS512', 'pub-key=@rsa.pub,priv-key=@rsa.key'],
     ['PS256', 'priv-key=@rsa.key'],
     ['ES256', 'pub-key=@ec.pub,priv-key=@ec.key'],

@@ -1,9 +1,8 @@
 // The values of a group's keys, which are JSON objects. Invalid fields get their defaults, so that one bad key cannot stop
 // the group.
 
-import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { ownershipErrors } from '../../../errors/ownership.js';
-import type { RpcError } from '../../../errors.js';
+import type { RpcError } from '../../../errors/rpc-error.js';
 import { utf8 } from '../shared/reader.js';
 
 /** Every worker publishes it. Without it, a process of 0.6.0 or later would take the worker for one of 0.1.0. */
@@ -105,18 +104,24 @@ export function decodeWorker(value: Uint8Array): WorkerRecord {
   };
 }
 
+/** A part of `KeyValue`. The dashboard imports this file, and that type needs Node.js. */
+interface WorkerKey {
+  readonly lease: bigint;
+  readonly value: Uint8Array;
+}
+
 /**
  * The error for a live worker that publishes no protocol. Such a worker publishes no tokens, so its resources would seem to
  * have no owner. As the coordinator, it would ignore caps and draining.
  */
-export function refusalOfWorker({ lease, value }: KeyValue): RpcError | undefined {
+export function refusalOfWorker({ lease, value }: WorkerKey): RpcError | undefined {
   const { name, protocol } = fieldsOf(value);
   const isOutdated = lease !== 0n && typeof name === 'string' && protocol === undefined;
   return isOutdated ? ownershipErrors.outdatedWorker(name) : undefined;
 }
 
 /** Throws the first refusal of one of these workers. */
-export function checkWorkers(workers: Iterable<KeyValue>): void {
+export function checkWorkers(workers: Iterable<WorkerKey>): void {
   for (const worker of workers) {
     const refusal = refusalOfWorker(worker);
     if (refusal !== undefined) throw refusal;
