@@ -47,7 +47,7 @@ it('a comment about an old release names its version', () => {
   expect(vague.map(({ path }) => path)).toEqual(ANY_RELEASE);
 });
 
-it('a tag says that data, a peer or a program needs the code', () => {
+it('a tag says that data or a peer needs the code', () => {
   const tags = sources.flatMap(({ text }) => text.match(/\[compat\b[^\]]*\]/g) ?? []);
-  expect(new Set(tags)).toEqual(new Set(['[compat:data]', '[compat:peer]', '[compat:program]']));
+  expect(new Set(tags)).toEqual(new Set(['[compat:data]', '[compat:peer]']));
 });
