@@ -132,9 +132,10 @@ folders:
     files:
       client-package: { minutes: 0.5, guards: [package.json, scripts/release] }
       deployed-members: { minutes: 1, guards: [deploy, docker-compose.yml] }
-      first-release: { minutes: 2 }
+      first-release: { minutes: 1 }
       image: { minutes: 3, guards: [Dockerfile] }
-      last-release: { minutes: 7 }
+      last-release: { minutes: 5 }
+      old-versions: { minutes: 1.5, guards: [src/multiraft/transport, src/node] }
       package: { minutes: 6, guards: [package.json, package-lock.json, scripts/release] }
       upgrade: { minutes: 1 }
   runner:

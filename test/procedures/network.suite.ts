@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { etcdCaption } from '../../bench/clusters/etcd-version.js';
 import { namespacesAvailable } from '../../jepsen-lite/real/network/namespaces.js';
 import { requireProgram } from '../support/harness/programs.js';
-import { hasRelease, kvdOf, RELEASE_0_2 } from '../support/harness/release.js';
+import { hasRelease, kvdOf, RELEASE_0_6 } from '../support/harness/release.js';
 import { FAULTS, mixedReleases } from './network/faults.js';
 import { Hosts } from './network/hosts.js';
 import { DELAY_MS, LOSS_PERCENT, runTrial } from './network/trial.js';
@@ -35,8 +35,8 @@ describe.runIf((await namespacesAvailable()).ok)('partial failures', () => {
     }
   }
 
-  it.runIf(hasRelease(RELEASE_0_2))(mixedReleases.name, async () => {
-    const released = await kvdOf(RELEASE_0_2);
+  it.runIf(hasRelease(RELEASE_0_6))(mixedReleases.name, async () => {
+    const released = await kvdOf(RELEASE_0_6);
     await using hosts = await Hosts.create();
     const { outcome, logs } = await runTrial(mixedReleases, 'hexkeep', hosts, false, released);
     comparisons.push({ scenario: mixedReleases.name, hexkeep: outcome });

@@ -39,7 +39,7 @@ export async function upgrade(procedure: Procedure, progress = PROGRESS): Promis
   );
 }
 
-/** A cluster of a release before 0.2.0 is upgraded after a stop of all members. */
+/** A cluster below the oldest supported version is upgraded after a stop of all members. */
 function upgradeAtOnce(procedure: Procedure): Promise<void> {
   const { cluster } = procedure;
   const members = [...cluster.running];

@@ -11,7 +11,7 @@ import { freePorts } from '../../src/net/free-ports.js';
 import { compose, read, type Service, services } from '../deploy/compose-file.js';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
 import { KVD, ROOT } from '../support/harness/paths.js';
-import { hasRelease, kvdOf, RELEASE_0_5 } from '../support/harness/release.js';
+import { hasRelease, kvdOf, RELEASE_0_6 } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 
 interface Member {
@@ -136,8 +136,8 @@ describe('the commands of docker-compose.yml', { timeout: 90_000 }, () => {
     expect(await isHealthy(0)).toBe(false);
   });
 
-  it.runIf(hasRelease(RELEASE_0_5))('also start members of 0.5.0 that answer their health checks', async () => {
-    const kvd = await kvdOf(RELEASE_0_5);
+  it.runIf(hasRelease(RELEASE_0_6))('also start members of 0.6.0 that answer their health checks', async () => {
+    const kvd = await kvdOf(RELEASE_0_6);
     for (const member of ALL) startService(member, undefined, kvd);
     await untilReady(ALL);
     for (const member of ALL) expect(await isHealthy(member)).toBe(true);

@@ -1,5 +1,4 @@
-// A cluster of release 0.1.0, which is too old for a rolling upgrade. It takes either of the two routes that a refused member
-// names (docs/reference/pre-releases.md).
+// A cluster of release 0.1.0, which is too old for a rolling upgrade. It is upgraded after a stop of all members.
 
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Client, op } from '../../src/client/index.js';
@@ -7,18 +6,16 @@ import { OLDEST_CLUSTER_VERSION } from '../../src/features.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import { hasRelease, kvdOf, RELEASE_0_1, RELEASE_0_3 } from '../support/harness/release.js';
+import { hasRelease, kvdOf, RELEASE_0_1 } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { expectRefused, restartWith, underLoad } from './old-cluster.js';
-import { kvctlOf, returnBySnapshot } from './return-by-snapshot.js';
+import { returnBySnapshot } from './return-by-snapshot.js';
 
 describe.skipIf(!hasRelease(RELEASE_0_1))(`a default cluster of release ${RELEASE_0_1}`, () => {
   let released: string;
-  let between: string;
 
   beforeAll(async () => {
     released = await kvdOf(RELEASE_0_1);
-    between = await kvdOf(RELEASE_0_3);
   }, 240_000);
 
   it('refuses a rolling upgrade, and is upgraded after a stop of all members, of which one returns later', async () => {
@@ -58,27 +55,9 @@ describe.skipIf(!hasRelease(RELEASE_0_1))(`a default cluster of release ${RELEAS
       await progress('with all members');
     });
 
-    await until('the end of the upgrade', () => kvctlOf(KVD, first, 'upgrade', 'finish').catch(() => undefined));
     await returnBySnapshot(cluster, released);
     using restored = new Client({ endpoints: cluster.endpoints });
     expect(await restored.kv.get('leased')).toEqual(before);
     expect([await restored.users.list(), await restored.lease.list()]).toEqual([['anna'], [lease]]);
-  }, 300_000);
-
-  it('is upgraded without a stop through release 0.3.0, once that upgrade is finished', async () => {
-    await using cluster = await Cluster.start({ kind: 'hexkeep', kvd: released, flags: ['--partitions=2'] });
-    const [first] = cluster.members as [Member];
-    await underLoad(cluster, async (progress) => {
-      for (const member of cluster.members) await restartWith(between, member);
-      await expectRefused(first);
-      await restartWith(between, first);
-      await until('the end of the upgrade', () => kvctlOf(between, first, 'upgrade', 'finish').catch(() => undefined));
-      // This interrupts the conversion of that release, or precedes it.
-      await first.kill();
-      for (const kvd of [KVD, between]) {
-        await restartWith(kvd, first);
-        await progress(`with ${first.name} on ${kvd}`);
-      }
-    });
   }, 300_000);
 });

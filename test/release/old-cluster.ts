@@ -1,8 +1,9 @@
-// Steps for a cluster whose release is too old for a rolling upgrade.
+// Steps for a cluster whose version is too old for a rolling upgrade.
 
-import { readFileSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { expect } from 'vitest';
-import { identityFileIn } from '../../src/data-directory/member-identity.js';
 import { expectWritesDurable } from '../faults/checks.js';
 import { Load } from '../faults/load.js';
 import type { Cluster } from '../support/harness/cluster.js';
@@ -46,14 +47,24 @@ export async function restartWith(kvd: string, ...members: Member[]): Promise<vo
   await Promise.all(members.map((member) => member.ready(READY_MS)));
 }
 
-/** Restarts a member with this build, which must exit, name both routes, and leave the identity file as it was. */
+/** A digest of each file in the data directory, by its path. */
+function filesOf({ options: { dataDir } }: Member): Record<string, string> {
+  const files = readdirSync(dataDir, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  const paths = files.map(({ parentPath, name }) => join(parentPath, name));
+  return Object.fromEntries(paths.map((path) => [relative(dataDir, path), hash('sha256', readFileSync(path))]));
+}
+
+/**
+ * Restarts a member with this build, which must exit with 1, name both routes, and leave every file of its data as it was. It
+ * may add or rewrite the files of the directory's lock, and the reserve of disk space.
+ */
 export async function expectRefused(member: Member): Promise<void> {
-  await member.stop();
-  const identity = (): string => readFileSync(identityFileIn(member.options.dataDir), 'utf8');
-  const before = identity();
+  if (member.isRunning) await member.stop();
+  const data = () => Object.entries(filesOf(member)).filter(([path]) => !/lock|reserve/i.test(path));
+  const before = data();
   member.kvd = KVD;
   member.start();
-  expect(await member.exited).not.toBe(0);
-  expect(member.logOfLastRun).toMatch(/Either upgrade the members to 0.3.0 one at a time .*, or stop all members/);
-  expect(identity()).toBe(before);
+  expect(await member.exited).toBe(1);
+  expect(member.logOfLastRun).toMatch(/upgrade all members to 0.6.0 one at a time, .* stop all members/);
+  expect(data()).toEqual(before);
 }

@@ -1,4 +1,4 @@
-// The way back to an earlier release after an upgrade is finished (docs/reference/pre-releases.md).
+// The way back to an earlier release, once the data has a format that it does not open.
 
 import { execFile } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
 import type { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
+import { restartWith } from './old-cluster.js';
 
 /** Runs the kvctl that belongs to the build `kvd`, and resolves to its output. */
 export async function kvctlOf(kvd: string, { endpoint }: Member, ...args: string[]): Promise<string> {
@@ -26,14 +27,17 @@ export async function returnBySnapshot(cluster: Cluster, released: string): Prom
   first.start();
   expect(await first.exited).not.toBe(0);
   expect(first.log).toContain(`has data format ${NEWEST_CLUSTER_VERSION}`);
+  await restoreWith(released, cluster, file);
+  await restartWith(released, ...cluster.members);
+}
 
+/** Replaces the data of the stopped members with a snapshot, by the kvctl of the build `kvd`. */
+export async function restoreWith(kvd: string, { members }: Cluster, file: string): Promise<void> {
   await Promise.all(
-    cluster.members.map((member) => {
+    members.map((member) => {
       rmSync(member.options.dataDir, { recursive: true });
-      member.kvd = released;
       const flags = member.args().filter((flag) => /^--(name|data-dir|initial-(?!cluster-state))/.test(flag));
-      return kvctlOf(released, member, 'snapshot', 'restore', file, ...flags);
+      return kvctlOf(kvd, member, 'snapshot', 'restore', file, ...flags);
     }),
   );
-  await cluster.startAll();
 }

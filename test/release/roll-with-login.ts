@@ -18,7 +18,7 @@ const PROGRESS = 10;
 const PAUSE_MS = 25;
 const ROOT = { username: 'root', password: 'pw' };
 
-function tlsFlags(authority: TestAuthority): string[] {
+export function tlsFlags(authority: TestAuthority): string[] {
   const { certFile, keyFile } = authority.issue('member');
   const ports = ['', 'peer-'].flatMap((port) => [`--${port}cert-file=${certFile}`, `--${port}key-file=${keyFile}`]);
   return [...ports, `--peer-trusted-ca-file=${authority.caFile}`, '--peer-client-cert-auth'];

@@ -4,7 +4,6 @@ import { expect } from 'vitest';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client, op } from '../../src/client/index.js';
 import { Cluster } from '../support/harness/cluster.js';
-import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
 import { sleep, until } from '../support/harness/wait.js';
 
@@ -42,22 +41,12 @@ async function writeRound({ kv, lease }: Client): Promise<void> {
   await lease.revoke(id);
 }
 
-async function sortedById(cluster: Cluster): Promise<Member[]> {
-  const idOf = async (member: Member) => ({
-    member,
-    id: (await cluster.status(member, 10_000)).header?.memberId ?? 0n,
-  });
-  const all = await Promise.all(cluster.members.map(idOf));
-  return all.sort((a, b) => (a.id < b.id ? -1 : 1)).map(({ member }) => member);
-}
-
 /** `previous`: the path of the earlier release's kvd.js. */
-export async function upgradeWithUsers(previous: string, order: 'by name' | 'by ID'): Promise<void> {
+export async function upgradeWithUsers(previous: string): Promise<void> {
   await using cluster = await Cluster.create({ kind: 'hexkeep', flags: ['--partitions=4'] });
   for (const member of cluster.members) member.kvd = previous;
   await cluster.startAll();
   const endpoints = cluster.members.map(({ endpoint }) => endpoint);
-  const members = order === 'by ID' ? await sortedById(cluster) : cluster.members;
   await addUsers(endpoints);
   const logIn = (username: string): Client => new Client({ endpoints, credentials: { username, password: 'pw' } });
   using root = logIn('root');
@@ -81,7 +70,7 @@ export async function upgradeWithUsers(previous: string, order: 'by name' | 'by 
     await until(`${PROGRESS} rounds ${when}`, () => load.rounds >= wanted, 30_000);
   };
   try {
-    for (const member of members) {
+    for (const member of cluster.members) {
       await member.stop();
       member.kvd = KVD;
       await cluster.startAll();

@@ -11,7 +11,7 @@ export async function node(...args: string[]): Promise<number | null> {
   return code;
 }
 
-/** The rolling upgrades of the search start from the code of earlier releases. */
+/** The rolling upgrades of the search start from the code of the last release. */
 export const search = (...args: string[]): Promise<number | null> =>
   node('scripts/with-previous-releases.mjs', 'dist/jepsen-lite/main.js', 'search', ...args);
 

@@ -1,6 +1,6 @@
-// The releases beside which this one runs: what their members understand, and their own code on the simulator's ports.
+// The release beside which this one runs: what its members understand, and its own code on the simulator's ports.
 
-import { delimiter, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ConfigError, RemovedError } from '../../../src/errors.js';
 import { limits } from '../../../src/limits.js';
@@ -19,7 +19,7 @@ export interface PreviousRelease {
 
 const span = (first: number, last: number): number[] => Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
-const V0_6: PreviousRelease = {
+const PREVIOUS: PreviousRelease = {
   name: '0.6.0',
   clusterVersion: 10,
   methods: new Set(
@@ -38,33 +38,20 @@ const V0_6: PreviousRelease = {
   commands: new Set([span(1, 15), span(20, 36), span(40, 46), span(50, 53), span(55, 60)].flat()),
 };
 
-const RELEASES = [V0_6];
-
 /** The simulator tells by an error's class why a member has stopped, and each release has its own classes. */
 function adopt<T extends Error | undefined>(error: T): T {
   const own = [ConfigError, RemovedError].find(({ name }) => name === error?.name);
   return own === undefined ? error : Object.setPrototypeOf(error, own.prototype);
 }
 
-/**
- * The release from which a seed upgrades. Seeds alternate between the built checkouts that HEXKEEP_PREVIOUS_RELEASE lists
- * in the syntax of PATH.
- */
-export async function loadPreviousRelease(seed: number): Promise<PreviousRelease> {
-  const folders = (process.env['HEXKEEP_PREVIOUS_RELEASE'] ?? '').split(delimiter);
-  const folder = folders[seed % folders.length];
-  if (!folder) return V0_6;
-  const load = <T>(file: string): Promise<T> => import(pathToFileURL(resolve(folder, 'dist', file)).href);
-  const { VERSION: version } = await load<{ VERSION: string }>('src/version.js');
-  const release = RELEASES.find(({ name }) => name === version);
-  if (release === undefined) {
-    const known = RELEASES.map(({ name }) => name).join(', ');
-    throw new Error(`HEXKEEP_PREVIOUS_RELEASE: ${folder} has release ${version}, which is none of ${known}`);
-  }
-  const server = await load<{ startNode: SimCluster['startNode'] }>('src/node/node.js');
-  const simulator = await load<{ simListener: typeof simListener }>('jepsen-lite/sim/listener.js');
-  const previous = await load<{ limits: object }>('src/limits.js');
-  const startNode: SimCluster['startNode'] = async (config, runtime, deps) => {
+const load = <T>(folder: string, file: string): Promise<T> => import(pathToFileURL(resolve(folder, 'dist', file)).href);
+
+/** Resolves to a function that starts a simulated node with the code of the built checkout in `folder`. */
+export async function loadStartNode(folder: string): Promise<SimCluster['startNode']> {
+  const server = await load<{ startNode: SimCluster['startNode'] }>(folder, 'src/node/node.js');
+  const simulator = await load<{ simListener: typeof simListener }>(folder, 'jepsen-lite/sim/listener.js');
+  const previous = await load<{ limits: object }>(folder, 'src/limits.js');
+  return async (config, runtime, deps) => {
     Object.assign(previous.limits, { partitionsGrownMax: limits.partitionsGrownMax });
     const node = await server
       .startNode(config, runtime, { ...deps, createFront: simulator.simListener(runtime) })
@@ -72,5 +59,14 @@ export async function loadPreviousRelease(seed: number): Promise<PreviousRelease
     void node.stopped.then(adopt);
     return node;
   };
-  return { ...release, startNode };
+}
+
+/** The release from which seeds upgrade. It has its own code if HEXKEEP_PREVIOUS_RELEASE names a built checkout of it. */
+export async function loadPreviousRelease(): Promise<PreviousRelease> {
+  const folder = process.env['HEXKEEP_PREVIOUS_RELEASE'];
+  if (!folder) return PREVIOUS;
+  const { VERSION: version } = await load<{ VERSION: string }>(folder, 'src/version.js');
+  if (version !== PREVIOUS.name)
+    throw new Error(`HEXKEEP_PREVIOUS_RELEASE: ${folder} has release ${version}, and not ${PREVIOUS.name}`);
+  return { ...PREVIOUS, startNode: await loadStartNode(folder) };
 }

@@ -22,7 +22,7 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
   const scenario = drawScenario(seed, dice);
   const { plan, aimedMs, resizesMs, isLarge, recoversFrom } = scenario;
   const { upgradeAtMs } = plan;
-  const previous = upgradeAtMs === undefined ? undefined : await loadPreviousRelease(seed);
+  const previous = upgradeAtMs === undefined ? undefined : await loadPreviousRelease();
   const profile = isLarge
     ? { ...drawScaleProfile(dice, 'space'), deletesFrom: 'a' }
     : drawScaleProfile(dice, scenario.growsFor);

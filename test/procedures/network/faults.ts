@@ -248,9 +248,9 @@ export const FAULTS: readonly Fault[] = [
   tlsStorm,
 ];
 
-/** The cluster starts with the earlier release. Its members still campaign and fail requests after a reset. */
+/** The cluster starts with the earlier release. */
 export const mixedReleases: Fault = {
-  name: 'an upgrade from 0.2.0 and its rollback, with resets and large puts',
+  name: 'an upgrade from 0.6.0 and its rollback, with resets and large puts',
   async run(trial) {
     const { cluster, hosts, procedure } = trial;
     const members = await trial.start(() => ({ flags: ['--partitions=3'] }));

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import type { Member } from '../../support/harness/member.js';
 import { KVD } from '../../support/harness/paths.js';
-import { hasRelease, kvdOf, RELEASE_0_3 } from '../../support/harness/release.js';
+import { hasRelease, kvdOf, RELEASE_0_6 } from '../../support/harness/release.js';
 import { sleep } from '../../support/harness/wait.js';
 import { peerUrlOf } from '../deployment.js';
 import { grow, namesOf, REPLACEMENTS, replace } from '../membership.js';
@@ -16,15 +16,11 @@ import { type Site, zoneOf } from './site.js';
 
 export const rollingUpgrade: GuideProcedure = {
   name: 'upgrading: upgrade a member from the last release, roll it back, and upgrade all',
-  isSkipped: !hasRelease(RELEASE_0_3),
+  isSkipped: !hasRelease(RELEASE_0_6),
   async prepare(site) {
-    // Release 0.3.0 does not limit its log by the free space, so the log would fill a small volume.
-    site.cluster.shape = { ...site.shape, flags: ['--snapshot-count=4', '--snapshot-catchup-entries=4'] };
-    site.cluster.kvd = await kvdOf(RELEASE_0_3);
+    site.cluster.kvd = await kvdOf(RELEASE_0_6);
   },
   async run(site) {
-    for (const { addedFlags } of site.cluster.members)
-      addedFlags.push('--snapshot-count=10000', '--snapshot-catchup-entries=5000');
     const member = await site.fullest();
     await site.step(`upgrade ${member.name}`, () => install(site, member, KVD));
     await site.step(`roll ${member.name} back`, () => install(site, member, site.cluster.kvd));

@@ -1,0 +1,121 @@
+// When a member raises data whose cluster version is too old (docs/design/membership.md). test/release/old-versions.suite.ts
+// has the cases that need the code of an earlier release.
+
+import { expect, it, vi } from 'vitest';
+import { Frame, type MemberAnswerInit } from '../../../proto/gen/peer.js';
+import { readIdentity, writeIdentity } from '../../../src/data-directory/member-identity.js';
+import { CorruptionError, DAMAGE_REMEDY } from '../../../src/errors.js';
+import { OLDEST_CLUSTER_VERSION as OLDEST } from '../../../src/features.js';
+import { queryMember } from '../../../src/multiraft/transport/member-query.js';
+import { writeOldDirectory } from '../../support/fakes/old-directory.js';
+import { ROUTES, THIS_RELEASE, UpgradeScene } from '../../support/fakes/upgrade-scene.js';
+
+const OLD = OLDEST - 1;
+
+/** A stopped cluster, in which the members `old` have the old version. By default all have. */
+async function stopped(size: number, old?: readonly string[]): Promise<UpgradeScene> {
+  const scene = new UpgradeScene(size);
+  const { cluster } = scene;
+  await scene.start(THIS_RELEASE, ...cluster.names);
+  await scene.write();
+  await cluster.world.advance(1_000);
+  await scene.stop(...cluster.names);
+  for (const name of old ?? cluster.names)
+    await scene.wait(writeOldDirectory(`/${name}`, cluster.machine(name).runtime(), OLD));
+  return scene;
+}
+
+const identityOf = (scene: UpgradeScene, name: string) =>
+  scene.wait(readIdentity(`/${name}`, scene.cluster.machine(name).runtime().disk));
+
+/** Responds to queries in place of a stopped member, as release 0.6.0 does. */
+async function runOldMember(scene: UpgradeScene, name: string, state: 'serves' | 'converts' = 'serves'): Promise<void> {
+  const { clusterId, memberId, lineage } = await identityOf(scene, name);
+  const answer: MemberAnswerInit =
+    state === 'serves'
+      ? { clusterId, dataFormat: OLD, lineage: { memberId, incarnationId: lineage?.incarnation, clusterVersion: OLD } }
+      : { refused: 'this member is converting its data; retry', dataFormat: 7 };
+  const { network } = scene.cluster.machine(name).runtime();
+  await network.listen(`${name}:2380`, (link) => {
+    link.onClose(() => {});
+    link.onFrame((bytes) => (Frame.decode(bytes).query ? link.send(Frame.encode({ answer })) : link.close()));
+  });
+}
+
+it.each([1, 3])('%i members raise their data after a stop, and commit the version before they serve', async (size) => {
+  const scene = await stopped(size);
+  await scene.start(THIS_RELEASE, ...scene.cluster.names);
+  await scene.expectWrites(...scene.cluster.names);
+  expect(await scene.format('n1')).toBe(OLDEST);
+});
+
+it.each(['serves', 'converts'] as const)('a member opens no store beside an old one that %s', async (state) => {
+  const scene = await stopped(3);
+  await runOldMember(scene, 'n3', state);
+  const { disk } = scene.cluster.machine('n1');
+  const spies = [vi.spyOn(disk, 'openStore'), vi.spyOn(disk, 'writeFile')];
+  await scene.expectRefused('n1');
+  for (const spy of spies) expect(spy).not.toHaveBeenCalled();
+});
+
+it('a minority waits, and reports nothing that an earlier release would count towards its quorum', async () => {
+  const scene = await stopped(5);
+  const { cluster } = scene;
+  scene.launch(THIS_RELEASE, 'n1', 'n2');
+  await cluster.world.advance(30_000);
+  const { clusterId } = await identityOf(scene, 'n3');
+  const answer = await scene.wait(queryMember(cluster.machine('n3').runtime(), 'n1:2380', { clusterId }));
+  expect(answer).toMatchObject({ isWaiting: true, clusterId: 0n, dataFormat: 0, lineage: { clusterVersion: 0 } });
+  expect([await scene.format('n1'), await scene.format('n2')]).toEqual([OLD, OLD]);
+  await scene.start(THIS_RELEASE, 'n1', 'n2', 'n3');
+  await scene.expectWrites('n3');
+});
+
+it('a member that keeps exiting does not complete the quorum of one that cannot reach the old member', async () => {
+  const scene = await stopped(3);
+  const { cluster } = scene;
+  await runOldMember(scene, 'n3');
+  cluster.network.cut('n2', 'n3');
+  scene.launch(THIS_RELEASE, 'n2');
+  for (let restarts = 0; restarts < 20; restarts++) {
+    await scene.expectRefused('n1');
+    await cluster.world.advance(130);
+  }
+  expect([await scene.format('n2'), cluster.failures]).toEqual([OLD, []]);
+});
+
+it('a member that lags behind the raise starts, although another still runs at the old version', async () => {
+  const scene = await stopped(5, ['n4', 'n5']);
+  await scene.start(THIS_RELEASE, 'n1', 'n2', 'n3');
+  await runOldMember(scene, 'n5');
+  await scene.start(THIS_RELEASE, 'n4');
+  await scene.expectWrites('n4');
+});
+
+it('a member whose state has the version needs no quorum to record it', async () => {
+  const scene = await stopped(3, []);
+  const identity = await identityOf(scene, 'n1');
+  const lineage = identity.lineage && { ...identity.lineage, clusterVersion: OLD };
+  await scene.wait(writeIdentity({ dataDir: '/n1' }, scene.cluster.machine('n1').runtime(), { ...identity, lineage }));
+  scene.launch(THIS_RELEASE, 'n1');
+  await scene.cluster.world.advance(10_000);
+  expect(await scene.format('n1')).toBe(OLDEST);
+});
+
+it('a damaged state is not repaired from old members', async () => {
+  const scene = await stopped(3);
+  const { cluster } = scene;
+  const damage = new CorruptionError('/n1/member/state/000001.ldb', 0, 'a checksum does not match', DAMAGE_REMEDY);
+  // The old member returns between the first check and the repair.
+  vi.spyOn(cluster.machine('n1').disk, 'openStore').mockImplementationOnce(async () => {
+    await returned.promise;
+    throw damage;
+  });
+  const returned = Promise.withResolvers<void>();
+  scene.launch(THIS_RELEASE, 'n1');
+  await cluster.world.advance(5_000);
+  await runOldMember(scene, 'n3');
+  returned.resolve();
+  await cluster.world.advance(5_000);
+  expect([cluster.failures.at(-1), await scene.format('n1')]).toEqual([expect.stringMatching(ROUTES), OLD]);
+});
