@@ -32,14 +32,14 @@ it('a node asks to join only once it knows the cluster version, and exits if tha
     wanted.add(candidate?.clusterId);
     return { member: { clusterId, memberId, incarnationId, partitions: 1 } };
   };
+  const answer = { clusterId, dataFormat: 9, lineage: { memberId, incarnationId, clusterVersion: 9 } };
   let reportsVersion = false;
   await runtime.network.listen('old:2380', (link) => {
     link.onClose(() => {});
     link.onFrame((bytes) => {
       const join = Frame.decode(bytes).query?.join;
       if (join !== undefined) link.send(Frame.encode({ answer: channel.respond(join, respond) }));
-      // Release 0.1.0 reports an incarnation, but no version.
-      else if (reportsVersion) link.send(Frame.encode({ answer: { clusterId, lineage: { memberId, incarnationId } } }));
+      else if (reportsVersion) link.send(Frame.encode({ answer }));
     });
   });
   void cluster.start('n1');
@@ -47,6 +47,6 @@ it('a node asks to join only once it knows the cluster version, and exits if tha
   expect(waitReason).toBe('waiting for a member of cluster 7 to report its version');
   reportsVersion = true;
   await cluster.world.until('n1 exits', WAIT_MS, () => cluster.failures.length > 0);
-  expect(cluster.failures).toEqual([expect.stringContaining('this release cannot join the running members')]);
+  expect(cluster.failures).toEqual([expect.stringContaining('this release needs cluster version')]);
   expect([[...wanted], await cluster.machine('n1').disk.exists(identityFileIn('/n1'))]).toEqual([[0n], false]);
 });
