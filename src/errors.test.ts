@@ -1,15 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import {
-  Code,
-  CorruptionError,
-  DAMAGE_REMEDY,
-  decodeError,
-  decodePeerError,
-  errors,
-  peerErrorName,
-  RpcError,
-  statusOfError,
-} from './errors.js';
+import { Code, CorruptionError, DAMAGE_REMEDY, decodeError, errors, RpcError, statusOfError } from './errors.js';
+import { decodePeerError, peerErrorName } from './multiraft/transport/peer-names.js';
 
 /** The table entries that have a fixed message. */
 const known = Object.entries(errors).flatMap(([name, kind]) => ('is' in kind ? [{ name, kind }] : []));

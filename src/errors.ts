@@ -5,7 +5,6 @@ import { isFailedRead } from './errors/failed-reads.js';
 import { Code, RpcError } from './errors/rpc-error.js';
 
 export { clientErrors } from './errors/client.js';
-export { decodePeerError, peerErrorName } from './errors/compat/peer-names.js';
 export {
   afterEffect,
   CODE_NAMES,

@@ -3,7 +3,7 @@
 
 import { MemberRecords } from '../../proto/gen/placement.js';
 import { identityFileIn } from '../../src/data-directory/member-identity.js';
-import { convertToRecords } from '../../src/mvcc/compat/conversion.js';
+import { convertToRecords } from '../../src/migrations/records/conversion.js';
 import { batches } from '../../src/mvcc/format/feed.js';
 import { decodeLease, encodeLease } from '../../src/mvcc/format/lease-records.js';
 import { leaseOfKey, leaseRange, metaKey } from '../../src/mvcc/format/state-records.js';

@@ -6,10 +6,9 @@ import {
   openReplicas,
   replay,
   type StoppedReplica,
-  systemGroupOf,
 } from '../../src/backup/offline/stopped-replica.js';
 import { openDataDirectory } from '../../src/data-directory/data-directory.js';
-import { writeIdentity } from '../../src/data-directory/member-identity.js';
+import { systemGroupOf, writeIdentity } from '../../src/data-directory/member-identity.js';
 import { getConf, getCounters, putCounters } from '../../src/mvcc/format/state-records.js';
 import { MemberTable } from '../../src/mvcc/tables/member-table.js';
 import { NO_NODE, type NodeId } from '../../src/raft/raft-types.js';

@@ -348,7 +348,7 @@ function tablesOf({ head, planner, plan }: PlannedSource, options: RestoreOption
 const OPEN_TABLES_MAX = 90;
 
 async function withStores<T>(folder: string, runtime: Runtime, use: (stores: Stores) => Promise<T>): Promise<T> {
-  const stores = await openStores(folder, runtime, { openTablesMax: OPEN_TABLES_MAX });
+  const stores = await openStores(folder, runtime, OPEN_TABLES_MAX);
   try {
     return await use(stores);
   } finally {

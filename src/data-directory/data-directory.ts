@@ -8,7 +8,7 @@ import { DAMAGED_FOLDER, type Disk, type Logger, type Runtime, type SpaceReserve
 import { formsOf, LockedDirectory, type Places } from '../storage/locked-directory.js';
 import { Stamps } from '../storage/stamps.js';
 import { openStores, type Stores } from '../storage/stores.js';
-import { dataIn, type Identity, identify, identityFileIn, writeFormat } from './member-identity.js';
+import { dataIn, type Identity, identify, identityFileIn } from './member-identity.js';
 import { readPasswordReset } from './password-reset-file.js';
 import { type RepairRecord, repairRecordIn, settleRepair, statePlaceOf } from './repair-record.js';
 import { spoolIn } from './spool-folder.js';
@@ -54,8 +54,8 @@ export interface ClosedStores {
 export interface OpenHooks {
   /** Called if the directory is empty. */
   readonly firstIdentity?: (() => Promise<Identity>) | undefined;
-  /** Called before the data is encrypted or decrypted, with the form that it has now. */
-  readonly beforeEncryptionChange?: (directory: LockedDirectory, isEncrypted: boolean) => Promise<void>;
+  /** Called before the data is encrypted or decrypted, with the form that it has now and a disk that reads that form. */
+  readonly beforeEncryptionChange?: (directory: LockedDirectory, disk: Disk, isEncrypted: boolean) => Promise<void>;
   /** Resolves to the identity to use. */
   readonly prepare?: (identity: Identity, closed: ClosedStores) => Promise<Identity>;
 }
@@ -96,7 +96,7 @@ export async function openDataDirectory(
     const relocated = { ...given, disk: directory.disk };
     const { disk, keys } = await openCheckedDisk(directory, stamps, config.encryption, relocated, {
       spareBytesFor,
-      beforeConversion: async (isEncrypted) => beforeEncryptionChange?.(directory, isEncrypted),
+      beforeConversion: async (...found) => beforeEncryptionChange?.(directory, ...found),
     });
     const isEncrypted = keys !== undefined;
     const runtime = { ...given, disk };
@@ -107,7 +107,7 @@ export async function openDataDirectory(
     let identity = await identify(config, runtime, firstIdentity);
     stamps.checkOwner(identityFileIn(dataDir), identity);
     if (prepare !== undefined) identity = await prepare(identity, { directory, isEncrypted, runtime, space });
-    const stores = await openStores(`${dataDir}/member`, runtime, { onLocked: () => writeFormat(dataDir, runtime) });
+    const stores = await openStores(`${dataDir}/member`, runtime);
     opened = stores;
     // Releases before 0.4.0 leave a store here if they stop during a snapshot. [compat:data]
     for (const spool of spools) await directory.disk.clear(spool);
@@ -157,13 +157,17 @@ export const openCheckedDisk = (
   stamps: Stamps,
   encryption: NodeConfig['encryption'],
   runtime: Runtime,
-  conversion: Pick<EncryptionOptions, 'spareBytesFor' | 'beforeConversion'> = {},
+  { spareBytesFor, beforeConversion }: Pick<EncryptionOptions, 'spareBytesFor' | 'beforeConversion'> = {},
 ): Promise<OpenedDisk> =>
   openDisk(runtime, {
     encryption,
     ...dataIn(directory.dataDir),
     isNested: directory.hasNestedStore,
-    ...conversion,
+    spareBytesFor,
+    async beforeConversion(disk, isEncrypted) {
+      await beforeConversion?.(disk, isEncrypted);
+      await stamps.recordForm(isEncrypted);
+    },
     check: (...found) => stamps.check(...found),
   });
 

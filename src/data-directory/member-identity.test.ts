@@ -3,14 +3,7 @@ import { Frame, type MemberAnswerInit } from '../../proto/gen/peer.js';
 import { config as base } from '../../test/support/fakes/node.js';
 import type { NodeConfig } from '../config.js';
 import type { Runtime } from '../runtime/ports.js';
-import {
-  clusterId as clusterIdOf,
-  foundersOf,
-  identify,
-  memberId,
-  writeFormat,
-  writeIdentity,
-} from './member-identity.js';
+import { clusterId as clusterIdOf, foundersOf, identify, memberId, writeIdentity } from './member-identity.js';
 
 const cluster = (...names: string[]) => names.map((name) => ({ name, peerUrls: [`http://${name}:2380`] }));
 const founded: NodeConfig = {
@@ -110,10 +103,7 @@ describe('the identity of a founding member', () => {
     let first = await identify({ ...founded, partitions: 4 }, runtime);
     if (release !== 'this') {
       first = { ...first, format: 4 };
-      // Its downgrade-data changes the format, and keeps the fields that it does not know.
-      const rewritten = { ...JSON.parse(String(await read())), format: 3 };
-      await runtime.disk.writeFile(file, Buffer.from(`${JSON.stringify(rewritten)}\n`));
-      await writeFormat('/a', runtime);
+      await writeIdentity(founded, runtime, first);
     }
     expect(await identify(founded, runtime)).toEqual(first);
     const intact = await read();
@@ -232,14 +222,8 @@ describe('the format of a data directory', () => {
       [9n, 8, 8],
     ] as const) {
       await writeIdentity(founded, runtime, { ...identity, lineage: { ...lineage, incarnation, clusterVersion } });
-      await writeFormat('/a', runtime);
       expect(await format()).toBe(expected);
       expect((await identify(founded, runtime)).lineage).toEqual({ ...lineage, incarnation, clusterVersion });
     }
-    await writeFormat('/a', runtime, 2);
-    expect(await format()).toBe(2);
-    await writeFormat('/a', runtime);
-    expect(await format()).toBe(4);
-    expect((await identify(founded, runtime)).lineage).toEqual({ ...lineage, formerIncarnation: 9n, legacy: true });
   });
 });

@@ -3,13 +3,13 @@
 import { createHash } from 'node:crypto';
 import { Member } from '../../proto/gen/rpc.js';
 import type { AbandonedRange } from '../../proto/gen/snapshot.js';
-import { SLOTS } from '../../proto/slots.js';
+import { FIRST_PARTITION, SLOTS, SYSTEM_GROUP } from '../../proto/slots.js';
 import { addressOf, type InitialMember, type NodeConfig } from '../config.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../features.js';
 import { limits } from '../limits.js';
 import { fetchClusterPartitions, requestJoin } from '../membership/join.js';
-import { downgraded, type Lineage, versionWith } from '../multiraft/transport/lineage.js';
+import { type Lineage, versionWith } from '../multiraft/transport/lineage.js';
 import { type Contradiction, ContradictionError } from '../multiraft/transport/place-check.js';
 import { declareSegments } from '../mvcc/history/segments/segment-history.js';
 import { formatRule, parseRules } from '../placement/routing/routing-rules.js';
@@ -89,7 +89,7 @@ export type Founding = Pick<
  */
 export const FORMAT_WITHOUT_INCARNATION = 4;
 /** Format 3 with the log in LevelDB. The first start migrates the log. */
-export const FORMAT_WITH_LEVEL_LOG = 2;
+const FORMAT_WITH_LEVEL_LOG = 2;
 
 /**
  * The first format with segments. Invariant: a directory of a lower format has none, because a release that opens it would see
@@ -127,6 +127,9 @@ export const withOldestVersion = ({ lineage }: Identity): Formatted =>
   lineage !== undefined && lineage.clusterVersion > 0
     ? { format: undefined, lineage: { ...lineage, clusterVersion: OLDEST_CLUSTER_VERSION } }
     : { format: OLDEST_CLUSTER_VERSION };
+
+/** The group that holds members and users. */
+export const systemGroupOf = ({ partitions }: Identity): number => (partitions > 1 ? SYSTEM_GROUP : FIRST_PARTITION);
 
 const first8 = (data: Buffer): bigint => createHash('sha1').update(data).digest().readBigUInt64BE(0);
 
@@ -271,25 +274,6 @@ export const dataIn = (dataDir: string) => ({
 
 export function writeIdentity(config: Pick<Founding, 'dataDir'>, runtime: Runtime, identity: Identity): Promise<void> {
   return runtime.disk.writeFile(identityFileIn(config.dataDir), encodeJsonFile(JSON.stringify(toRecord(identity))));
-}
-
-/**
- * Records the format of the data directory, whose contents must already be in that format. By default it is raised
- * to one with the log in files, which earlier releases refuse to open because they would read stale data. The caller must hold
- * the directory lock, since another process may be running such a release. Writing an earlier format drops the incarnation.
- */
-export async function writeFormat(dataDir: string, runtime: Runtime, format?: number): Promise<void> {
-  const file = identityFileIn(dataDir);
-  const stored = await runtime.disk.readFile(file);
-  if (stored === undefined) throw new ConfigError(`${dataDir} is not the data directory of a member`);
-  const record = JSON.parse(decodeJsonFile(file, stored)) as StoredIdentity;
-  const known = parseLineage(record);
-  const lineage = known !== undefined && format !== undefined ? downgraded(known) : known;
-  const newest = Math.max(record.format, FORMAT_WITHOUT_INCARNATION);
-  const next = { ...record, format: format ?? newest, lineage: lineage && lineageRecord(lineage) };
-  // This also adds the checksum to the file of a release before 0.3.0. [compat:data]
-  const bytes = encodeJsonFile(JSON.stringify(next));
-  if (!bytes.equals(stored)) await runtime.disk.writeFile(file, bytes);
 }
 
 export const refusalFileIn = (dataDir: string): string => `${dataDir}/member/refused`;

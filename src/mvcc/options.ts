@@ -20,9 +20,4 @@ export interface MvccOptions {
   readonly timers?: Timers;
   /** Whether a mass deletion may be stored unfinished. Default true. Tests compare a store with one that may not. */
   readonly mayDeferDeletions?: (() => boolean) | undefined;
-  /**
-   * Whether release 0.2.0 may have written the state that is being loaded, whose keys must then be counted. Default false.
-   * [compat:data]
-   */
-  readonly mayBeMiscounted?: (() => boolean) | undefined;
 }

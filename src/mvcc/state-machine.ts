@@ -13,7 +13,6 @@
 //    apply/           the apply loop, and command execution
 //    state/           in-memory state, cache and key index; flushing; mass deletions; background work
 //    history/         the versions on disk, in segments
-//    compat/          the conversion from and to the layout of release 0.1.0
 //    tables/          everything besides keys: leases, transactions, idempotency records, members, users, routing
 //    read/            the read interface, watch history and hashes
 //    state-transfer   export and import of whole states
@@ -23,34 +22,40 @@ import type { Member } from '../../proto/gen/rpc.js';
 import { invariant } from '../errors.js';
 import type { ConfState, Entry } from '../raft/raft-types.js';
 import type { Logger } from '../runtime/ports.js';
-import type { StateGeneration, StateReplacement } from '../storage/storage-types.js';
+import type { StateReplacement } from '../storage/storage-types.js';
 import { ApplyLoop } from './apply/apply-loop.js';
 import { Executor } from './apply/executor.js';
-import { convertToRecords, convertToSegments, uncountedKeys } from './compat/conversion.js';
 import { readConf } from './format/state-records.js';
 import { importRecords } from './history/segments/segment-transfer.js';
 import type { MvccOptions } from './options.js';
 import { MvccReads } from './read/state-reader.js';
 import { BackgroundWork } from './state/background-work.js';
 import { KeyWork } from './state/key-work.js';
-import { loadTables, type Tables } from './state/memory.js';
+import { loadTables } from './state/memory.js';
 import type { StateView } from './state/state-view.js';
 import type { ApplyResult, Command, ExportedSnapshot, MayChange, RevisionEvents } from './state-machine-types.js';
 import { decodeChunk, exportChunks } from './state-transfer.js';
 import type { StandbyView } from './tables/standby-table.js';
 
-/** Reads a group's state into a store. Throws CorruptionError when a record is damaged. */
+/** Reads a group's state into a store. An older state must have been migrated. Throws CorruptionError when a record is damaged. */
 export async function openMvcc(options: MvccOptions): Promise<MvccStore> {
   const store = new MvccStore(options);
   await store.load();
+  store.startBackgroundWork();
   return store;
+}
+
+/** Finishes the interrupted mass deletions of a state that no store has open, and removes no history. */
+export async function finishDeletions(options: MvccOptions): Promise<void> {
+  const store = new MvccStore(options);
+  await store.load();
+  await store.close();
 }
 
 export class MvccStore extends MvccReads {
   /** Set while writes wait for the removal of compacted history. Watches must then not delay it. */
   isShortOfSpace = false;
   readonly #logger: Logger | undefined;
-  readonly #mayBeMiscounted: () => boolean;
   readonly #executor: Executor;
   readonly #background: BackgroundWork;
   readonly #keyWork: KeyWork;
@@ -68,7 +73,6 @@ export class MvccStore extends MvccReads {
     const { self, logger } = options;
     const { memory, writes } = this;
     this.#logger = logger;
-    this.#mayBeMiscounted = options.mayBeMiscounted ?? (() => false);
     this.#background = new BackgroundWork(memory, writes, logger);
     const announce = (part: RevisionEvents): void => {
       for (const listener of this.#eventListeners) listener(part);
@@ -99,43 +103,16 @@ export class MvccStore extends MvccReads {
   }
 
   async load(): Promise<void> {
-    this.memory.switchToLoaded(await this.#loadTables());
+    this.memory.switchToLoaded(await loadTables(this.state));
     if (!this.memory.deletions.isEmpty) {
       this.#logger?.info({ revision: this.revision }, 'finishing an interrupted deletion of many keys');
       this.#keyWork.startSweeps();
       await this.memory.deletions.swept;
       await this.writes.flushed();
     }
-    if (await this.#correctCounts()) this.memory.switchToLoaded(await this.#loadTables());
-    this.#startBackgroundWork();
   }
 
-  /** A leader of release 0.2.0 or 0.3.0 that has not converted its own state yet sends records. [compat:peer] */
-  async #loadTables(): Promise<Tables> {
-    await this.#onDisk(convertToSegments);
-    return loadTables(this.state);
-  }
-
-  /**
-   * Rebuilds a stored state that has `uncountedKeys`, and resolves to whether it had any. A conversion derives links and
-   * counters from the changes alone. This must precede the first removal of history. [compat:data]
-   */
-  async #correctCounts(): Promise<boolean> {
-    const keys = this.#mayBeMiscounted() ? await this.#onDisk(uncountedKeys) : 0;
-    if (keys === 0) return false;
-    this.#logger?.warn({ keys }, 'release 0.2.0 has written keys on top of deleted versions; rebuilding the history');
-    await this.#onDisk(convertToRecords);
-    await this.#onDisk(convertToSegments);
-    this.#logger?.info({ keys }, 'rebuilt the history');
-    return true;
-  }
-
-  #onDisk<T>(work: (disk: StateGeneration) => Promise<T>): Promise<T> {
-    const disk = this.state.hold();
-    return work(disk).finally(disk.release);
-  }
-
-  #startBackgroundWork(): void {
+  startBackgroundWork(): void {
     this.#keyWork.startScans();
     this.#background.removeHistory(true);
   }
@@ -281,14 +258,13 @@ export class MvccStore extends MvccReads {
   /** Switches atomically to the new state after it has been replaced on disk. */
   async reload(): Promise<void> {
     invariant(this.writes.isSuspended, 'the state was replaced without suspending the store');
-    await this.#correctCounts();
-    const tables = await this.#loadTables();
+    const tables = await loadTables(this.state);
     if (this.state.appliedIndex < this.appliedIndex) this.#generation++;
     // Switch and notify listeners in the same tick. They must know of the reset before this group reports any later
     // revision as complete, or watchers would miss events (D1).
     this.memory.switchToLoaded(tables);
     this.writes.resume();
-    this.#startBackgroundWork();
+    this.startBackgroundWork();
     this.memory.leases.announceReset();
     for (const listener of this.#resetListeners) listener();
   }

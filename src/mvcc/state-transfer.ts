@@ -18,7 +18,6 @@ import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { ConfState } from '../raft/raft-types.js';
 import type { GroupState, StateBatch, StateReplacement } from '../storage/storage-types.js';
-import { convertToSegments } from './compat/conversion.js';
 import { batches, type StatePair } from './format/feed.js';
 import { decodeLease, encodeLease, encodeStub } from './format/lease-records.js';
 import { toSnapshotLease } from './format/snapshot-lease.js';
@@ -74,8 +73,6 @@ export async function* exportChunks(view: StateView): AsyncGenerator<Uint8Array>
 /** Copies a state that no store has open. */
 export async function copyState(state: GroupState, replacement: StateReplacement): Promise<void> {
   const disk = state.hold();
-  // An export omits the records of release 0.1.0, which an interrupted --force-new-cluster may have left. [compat:data]
-  await convertToSegments(disk);
   const view = openView(disk, await openHistory(disk));
   try {
     for await (const records of view.history.export()) await importRecords(replacement, records);

@@ -11,13 +11,14 @@ import type { StandbySource } from '../backup/standby/follower.js';
 import { followPromotions } from '../backup/standby/roles.js';
 import { Standby } from '../backup/standby/standby.js';
 import { addressOf, type NodeConfig } from '../config.js';
-import { type DataDirectory, openDataDirectory } from '../data-directory/data-directory.js';
+import type { DataDirectory } from '../data-directory/data-directory.js';
 import { IdentityFile } from '../data-directory/identity-file.js';
 import { formatOf, foundersOf, type Identity } from '../data-directory/member-identity.js';
 import { DivergenceChecker } from '../divergence/checker.js';
 import { followCorruptAlarm } from '../divergence/quarantine.js';
 import { isFailedRead } from '../errors/failed-reads.js';
 import { MisledError, REOPENS_MISLED } from '../errors/repair-errors.js';
+import { UPGRADING } from '../errors/waiting-reasons.js';
 import { ConfigError, REMOVED, RemovedError } from '../errors.js';
 import { startCompaction } from '../kv/compaction.js';
 import { startIdempotencyExpiry } from '../kv/idempotency-retention.js';
@@ -28,7 +29,7 @@ import { publishSelf } from '../membership/join.js';
 import { waitUntilVoting } from '../membership/joining.js';
 import type { Membership } from '../membership/membership.js';
 import type { MembershipWatcher } from '../membership/membership-watcher.js';
-import { migrateBlockPages } from '../migrations/block-pages.js';
+import { openMigratedDirectory } from '../migrations/migrated-directory.js';
 import { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { openGroup } from '../multiraft/replica/open.js';
@@ -51,13 +52,13 @@ import { LogBudget } from '../storage/log-budget.js';
 import { minorOf, reportedBy } from '../version.js';
 import { checkedRuntime } from './checked-runtime.js';
 import { watchMembership } from './cluster-membership.js';
-import { convertOldData, mayBeMiscounted } from './compat/old-data.js';
 import { createServices } from './create-services.js';
 import { PeerLogin } from './peer-login.js';
 import { type Node, startReopening } from './reopening-node.js';
 import { RepairSource } from './repair/repair-source.js';
 import { RepairWatcher } from './repair/repair-watcher.js';
 import { needsRepair, StateRepair } from './repair/state-repair.js';
+import { whileServingProbes } from './waiting-listeners.js';
 
 export type { NodeConfig } from '../config.js';
 export type { Node } from './reopening-node.js';
@@ -118,16 +119,16 @@ export async function startNode(config: NodeConfig, given: Runtime, deps: NodeDe
 }
 
 async function openNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps, repair: StateRepair): Promise<Node> {
-  const { joinHooks } = deps;
-  const data = await openDataDirectory(config, runtime, {
+  const { joinHooks, createFront, signal } = deps;
+  const data = await openMigratedDirectory(runtime, {
+    config,
+    signal,
     firstIdentity: joinHooks && (() => joinHooks.firstIdentity()),
-    beforeEncryptionChange: migrateBlockPages,
-    async prepare(found, { directory, isEncrypted, runtime: opened, space }) {
-      await joinHooks?.identified(found);
-      await migrateBlockPages(directory, isEncrypted);
-      const identity = await forceIfRequested(config, config.forceNewCluster === true, found, opened);
-      return convertOldData(identity, { ...deps, config, runtime: opened, space });
+    async prepare(identity, closed) {
+      await joinHooks?.identified(identity);
+      return forceIfRequested(config, config.forceNewCluster === true, identity, closed);
     },
+    whileServingProbes: (work) => whileServingProbes(config, { createFront, logger: runtime.logger }, UPGRADING, work),
   });
   const node = new RunningNode(config, data, deps);
   // A failed disk write never settles, so `start` alone could hang. Race it against the node's failure.
@@ -304,8 +305,6 @@ class RunningNode implements Node {
       requestRevisions: revisions && ((count, traces) => revisions.take(count, traces)),
       candidacyNumber: candidacyNumber(id, grows, this.#config),
       keyOwnershipOf: (table) => new RoutingView(partitions, table).belongingTo(id),
-      // Only for snapshots from peers, because `convertOldData` has checked the stored states.
-      mayBeMiscounted: () => this.#services !== undefined && mayBeMiscounted(this.#identityFile.durable),
     });
   }
 

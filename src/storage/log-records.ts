@@ -26,7 +26,7 @@ export const RecordKind = {
 export type RecordKind = (typeof RecordKind)[keyof typeof RecordKind];
 
 /**
- * Says whether this log or the LevelDB of a release before 0.1.0 is authoritative; see log-migration.ts. [compat:data]
+ * Says whether this log or the LevelDB of a release before 0.1.0 is authoritative; see src/migrations/level-log.ts. [compat:data]
  */
 export const Owner = { begins: 0, whole: 1, left: 2 } as const;
 export type Owner = (typeof Owner)[keyof typeof Owner];

@@ -1,12 +1,11 @@
 // The node's write-ahead log, which holds the Raft logs of all groups. It uses group commit: one write is in flight,
 // and everything that is queued meanwhile forms the next batch, with one sync if any part requests it.
 
-import { errors, InvariantViolation } from '../errors.js';
+import { CorruptionError, DAMAGE_REMEDY, errors, InvariantViolation, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Clock, DiskLog, Runtime, Timers } from '../runtime/ports.js';
 import { coalesced } from '../runtime/serial.js';
 import { CleaningPace, STEP_BYTES } from './cleaning-pace.js';
-import { takeOver } from './compat/log-migration.js';
 import { EntryCache } from './entry-cache.js';
 import { type Fill, StoredGroupLog } from './group-log.js';
 import { LogCleaner } from './log-cleaner.js';
@@ -26,13 +25,13 @@ export async function openLogStore(
   path: string,
   recentBytesMax: number = limits.logCacheBytesMax,
 ): Promise<LogStore> {
+  invariant(!(await runtime.disk.hasStore(path)), `${path} is opened before its migration`);
   const groups = new StoredGroups();
   const log = await runtime.disk.openLog(path, (data, batch) => groups.replay(data, batch));
-  try {
-    await takeOver(runtime.disk, path, log, groups);
-  } catch (error) {
+  // The migration of a LevelDB log has made this one authoritative, unless that LevelDB is gone. [compat:data]
+  if (!groups.isInForce && log.next > 1) {
     await log.close();
-    throw error;
+    throw new CorruptionError(path, -1, 'the log that was converted for an earlier release is missing', DAMAGE_REMEDY);
   }
   return new LogStore(log, groups, runtime, new EntryCache(recentBytesMax));
 }

@@ -90,9 +90,15 @@ export class Stamps {
     if (logAt < Math.max(recordAt, stateAt)) throw this.#stale('log', log, logAt, Math.max(recordAt, stateAt));
     if (stateAt < Math.max(recordAt, logAt - 1)) throw this.#stale('state', state, stateAt, logAt);
     this.#current = record && { ...record, sequence: stateAt };
-    // Rewrite the stamp files that a release before 0.1.0 dropped. If the data were converted back (encrypted or
-    // decrypted) without them, it would look like another member's. [compat:data]
-    if (this.#current !== undefined && unstamped > 0) await this.#advance({ ...this.#current, isEncrypted });
+  }
+
+  /**
+   * Call it after `check`, before the data is encrypted or decrypted. It rewrites the stamp files that a release before 0.1.0 has
+   * dropped, without which the data would look like another member's once it has its former form again. [compat:data]
+   */
+  async recordForm(isEncrypted: boolean): Promise<void> {
+    const current = this.#current;
+    if (current !== undefined && current.isEncrypted !== isEncrypted) await this.#advance({ ...current, isEncrypted });
   }
 
   /** Rejects with CorruptionError if the log or the state has the stamp of another data directory. */

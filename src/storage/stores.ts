@@ -9,28 +9,11 @@ export interface Stores {
   readonly state: StateStore;
 }
 
-export interface StoresOptions {
-  /**
-   * Runs when releases before 0.1.0, which do not know the directory lock, are excluded too, and before the log of one
-   * of them is converted. [compat:data]
-   */
-  readonly onLocked?: () => Promise<void>;
-  /** For the state; see `StoreOptions`. */
-  readonly openTablesMax?: number;
-}
-
-/** The caller holds the directory lock. */
-export async function openStores(
-  folder: string,
-  runtime: Runtime,
-  { onLocked, openTablesMax }: StoresOptions = {},
-): Promise<Stores> {
-  // Open the state first: its LevelDB lock keeps releases before 0.1.0 away from both stores. [compat:data]
+/** The caller holds the directory lock. `openTablesMax` is for the state; see `StoreOptions`. */
+export async function openStores(folder: string, runtime: Runtime, openTablesMax?: number): Promise<Stores> {
   const state = await openStateStore(runtime, `${folder}/state`, openTablesMax);
   try {
-    await onLocked?.();
-    const log = await openLogStore(runtime, `${folder}/log`);
-    return { state, log };
+    return { state, log: await openLogStore(runtime, `${folder}/log`) };
   } catch (error) {
     await state.close();
     throw error;

@@ -1,25 +1,23 @@
-// Code that exists only for old releases is in compat/ folders, or has a tag (docs/design/structure.md).
+// One-time conversions are in src/migrations/, and other code for old releases has a tag (docs/design/structure.md).
 
 import { posix } from 'node:path';
 import { expect, it } from 'vitest';
 import { productSources } from './product-sources.js';
 import { importsOf } from './scan.js';
 
-/** The only files outside a compat/ folder that may import from one. */
+/** The only files that may import from src/migrations/. Each of them opens the stores of a stopped member. */
 const IMPORTERS = [
-  'src/errors.ts',
-  'src/mvcc/state-machine.ts',
-  'src/mvcc/state-transfer.ts',
+  'src/backup/offline/force-new-cluster.ts',
+  'src/backup/offline/stopped-members.ts',
+  'src/backup/offline/stopped-replica.ts',
   'src/node/node.ts',
   'src/node/repair/state-repair.ts',
-  'src/storage/shared-log.ts',
 ];
 
 /** Files whose comments concern every upgrade or downgrade, or etcd's releases, and so name no version. */
 const ANY_RELEASE = [
   'cli/kvctl/commands/upgrade/upgrade.ts',
   'src/backup/snapshot-file.ts',
-  'src/data-directory/member-identity.ts',
   'src/features.ts',
   'src/membership/version-proposer.ts',
   'src/multiraft/transport/lineage.ts',
@@ -28,18 +26,26 @@ const ANY_RELEASE = [
 
 const sources = productSources();
 
-const isCompat = (path: string): boolean => path.includes('/compat/');
+const isMigration = (path: string): boolean => path.startsWith('src/migrations/');
 const commentsOf = (text: string): string =>
   [...text.matchAll(/^\s*(?:\/\/|\/\*\*|\*)(.*)$/gm)].map(([, line]) => line).join(' ');
 
-it('only the listed files import from a compat/ folder', () => {
+it('only the listed files import from src/migrations/', () => {
   const importers = sources.filter(
     ({ path, text }) =>
-      !isCompat(path) &&
-      text.includes('compat/') &&
-      importsOf(text).some(({ specifier }) => isCompat(posix.join(posix.dirname(path), specifier))),
+      !isMigration(path) &&
+      text.includes('migrations/') &&
+      importsOf(text).some(({ specifier }) => isMigration(posix.join(posix.dirname(path), specifier))),
   );
   expect(importers.map(({ path }) => path)).toEqual(IMPORTERS);
+});
+
+it('no layer has a compat/ folder', () => {
+  expect(sources.map(({ path }) => path).filter((path) => path.includes('/compat/'))).toEqual([]);
+});
+
+it('no name is kept as a deprecated one', () => {
+  expect(sources.filter(({ text }) => text.includes('@deprecated')).map(({ path }) => path)).toEqual([]);
 });
 
 it('a comment about an old release names its version', () => {
@@ -47,7 +53,9 @@ it('a comment about an old release names its version', () => {
   expect(vague.map(({ path }) => path)).toEqual(ANY_RELEASE);
 });
 
-it('a tag says that data or a peer needs the code', () => {
-  const tags = sources.flatMap(({ text }) => text.match(/\[compat\b[^\]]*\]/g) ?? []);
-  expect(new Set(tags)).toEqual(new Set(['[compat:data]', '[compat:peer]']));
+it('a tag says that data or a peer needs the code, and never that an old program does', () => {
+  const tags = sources.flatMap(
+    ({ path, text }) => text.match(/\[compat\b[^\]]*\]/g)?.map((tag) => `${path} ${tag}`) ?? [],
+  );
+  expect(tags.filter((tag) => !/\[compat:(data|peer)\]$/.test(tag))).toEqual([]);
 });

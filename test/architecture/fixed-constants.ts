@@ -48,7 +48,6 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'backup/restoring/',
     'disk/encryption/convert.ts',
     'migrations/',
-    'storage/compat/log-migration.ts',
     'storage/shared-state.ts UPGRADE_BATCH_RECORDS',
   ],
   'It is part of a stored format, a protocol or the replicated state.': [

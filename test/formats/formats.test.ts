@@ -33,6 +33,8 @@ import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client, op } from '../../src/client/index.js';
 import { RealDisk } from '../../src/disk/real-disk.js';
 import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../../src/features.js';
+import { migrateLog } from '../../src/migrations/level-log.js';
+import { migrateState } from '../../src/migrations/old-state.js';
 import { reconcile } from '../../src/multiraft/replica/reconcile.js';
 import { openMvcc } from '../../src/mvcc/state-machine.js';
 import { freePorts } from '../../src/net/free-ports.js';
@@ -304,12 +306,14 @@ it('a snapshot received from the leader is accepted as the starting point of the
   const disk = new RealDisk();
   const dataDir = unpacked('given-a-snapshot');
   for (const start of ['first', 'second']) {
+    await migrateLog(dataDir, disk);
     const logs = await openLogStore(
       { disk, clock: { monotonicMs: () => 0, wallMs: () => 0 } },
       `${dataDir}/member/log`,
     );
     const states = await openStateStore({ disk }, `${dataDir}/member/state`);
     const [log, state] = [await logs.openGroup(2), await states.openGroup(2)];
+    await migrateState(state);
     const store = await openMvcc({ self: 1n, state, quotaBytes: 0, sequenced: true });
     await reconcile({ log, state, confState: store.confState, mayLoseEnd: false });
     expect([start, log.snapshot().generation, log.lastIndex, state.appliedIndex]).toEqual([start, 1, 61, 61]);

@@ -1,6 +1,7 @@
 // One process of a replica, from its start to its shutdown or crash.
 
-import { convertToRecords } from '../../../src/mvcc/compat/conversion.js';
+import { migrateState } from '../../../src/migrations/old-state.js';
+import { convertToRecords } from '../../../src/migrations/records/conversion.js';
 import { getDeferredDeletions } from '../../../src/mvcc/format/deferred-deletions.js';
 import { type MvccStore, openMvcc } from '../../../src/mvcc/state-machine.js';
 import type { Logger, Runtime } from '../../../src/runtime/ports.js';
@@ -34,11 +35,12 @@ export class Replica {
     const states = await openStateStore(runtime, '/state');
     states.onFailure(failed);
     const state = await states.openGroup(GROUP);
-    // The store then has to convert the state back, as after an upgrade from release 0.1.0.
+    // The state then has to be converted back, as after an upgrade from release 0.1.0.
     if (parts.dice.chance(AS_RECORDS_SHARE) && getDeferredDeletions(state).length === 0) {
       const disk = state.hold();
       await convertToRecords(disk).finally(disk.release);
     }
+    await migrateState(state, logger);
     const store = await openMvcc({ self, state, quotaBytes: 0, logger, timers });
     parts.log.checkConf(store.appliedIndex, store.confState);
     return new Replica(parts, runtime, state, store);

@@ -7,14 +7,19 @@ import { FIRST_PARTITION, SYSTEM_GROUP } from '../../../proto/slots.js';
 import { SECRET_BYTES } from '../../auth/auth.js';
 import { randomBytes } from '../../auth/passwords.js';
 import type { NodeConfig } from '../../config.js';
+import type { ClosedStores } from '../../data-directory/data-directory.js';
 import {
   formatOf,
   hasOldVersion,
   type Identity,
+  systemGroupOf,
   withOldestVersion,
   writeIdentity,
 } from '../../data-directory/member-identity.js';
 import { ConfigError, invariant } from '../../errors.js';
+import { migrateBlockPages } from '../../migrations/block-pages.js';
+import { migrateLog } from '../../migrations/level-log.js';
+import { migrateState } from '../../migrations/old-state.js';
 import { REVISION_MARGIN } from '../../multiraft/clock-revision.js';
 import { giveUp } from '../../multiraft/replica/reconcile.js';
 import { EARLIER_RELEASE, LEGACY_DIRECTORY, versionWith } from '../../multiraft/transport/lineage.js';
@@ -35,7 +40,7 @@ import { withHead } from '../snapshot-source.js';
 import { skipRevisions } from './skip-revisions.js';
 import { makeSoleMember } from './sole-member.js';
 import { failingWithLog } from './stopped-members.js';
-import { checkReplica, newestReplicas, openReplicas, type StoppedReplica, systemGroupOf } from './stopped-replica.js';
+import { checkReplica, newestReplicas, openReplicas, type StoppedReplica } from './stopped-replica.js';
 import { possiblyMissing, SurvivingData } from './surviving-data.js';
 
 /** A group's rebuilt state is kept under its number plus this, which is above every partition number. */
@@ -47,7 +52,7 @@ export async function forceIfRequested(
   config: NodeConfig,
   isRequested: boolean,
   identity: Identity,
-  runtime: Runtime,
+  { directory, isEncrypted, runtime }: Omit<ClosedStores, 'space'>,
 ): Promise<Identity> {
   const { forcing } = identity;
   if (forcing === undefined && !isRequested) return identity;
@@ -63,6 +68,8 @@ export async function forceIfRequested(
     await writeIdentity(config, runtime, rearmed);
     return rearmed;
   }
+  await migrateLog(config.dataDir, runtime.disk);
+  await migrateBlockPages(directory, isEncrypted);
   const stores = await openStores(`${config.dataDir}/member`, runtime);
   try {
     return await failingWithLog(stores.log, () => new Forcing(config, identity, stores, runtime).run());
@@ -259,6 +266,8 @@ class Forcing {
     const staged = this.#staged.get(group) as GroupState;
     // The term is reset too, so that the group can be created again (M14).
     if (staged.appliedIndex === 0) return giveUp(log, state, { term: 0, vote: NO_NODE, commit: 0 });
+    // Release 0.1.0 may have built it. [compat:data]
+    await migrateState(staged, this.#runtime.logger);
     const replacement = state.replace();
     await copyState(staged, replacement);
     await replacement.finish({ index: staged.appliedIndex, term: staged.appliedTerm });

@@ -6,6 +6,7 @@ import { isMovingState } from '../../data-directory/repair-record.js';
 import { openDisk } from '../../disk/encryption/open-disk.js';
 import { ConfigError } from '../../errors.js';
 import { migrateBlockPages } from '../../migrations/block-pages.js';
+import { migrateLog } from '../../migrations/level-log.js';
 import { areDifferentHistories, EARLIER_RELEASE } from '../../multiraft/transport/lineage.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { LockedDirectory, type Places } from '../../storage/locked-directory.js';
@@ -66,7 +67,7 @@ export async function withStoppedMembers<T>(
           ...dataIn(dataDir),
           isNested: directory.hasNestedStore,
           check: (...found) => stamps.check(...found),
-          beforeConversion: migratePages,
+          beforeConversion: (_, isEncrypted) => migratePages(isEncrypted),
         },
       );
       await migratePages(keys !== undefined);
@@ -74,6 +75,7 @@ export async function withStoppedMembers<T>(
       if (identity.forcing === 'applying' || identity.forcing === 'installing') {
         throw new ConfigError(`${original} holds an interrupted --force-new-cluster: start the member to complete it`);
       }
+      await migrateLog(dataDir, disk);
       const state = await openStateStore({ ...on, disk }, `${dataDir}/member/${copy.damage ? 'rebuilt' : 'state'}`);
       closers.push(() => state.close());
       const log = await openLogStore({ ...on, disk }, `${dataDir}/member/log`);

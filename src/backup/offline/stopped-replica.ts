@@ -1,7 +1,7 @@
 // The replicas in the stores of a stopped member (docs/design/recovery.md).
 
-import { FIRST_PARTITION, SYSTEM_GROUP } from '../../../proto/slots.js';
-import { foundersOf, type Identity } from '../../data-directory/member-identity.js';
+import { foundersOf, type Identity, systemGroupOf } from '../../data-directory/member-identity.js';
+import { migrateState } from '../../migrations/old-state.js';
 import { finishDiscard, reconcile } from '../../multiraft/replica/reconcile.js';
 import { decodeCommand } from '../../mvcc/format/command.js';
 import { getConf } from '../../mvcc/format/state-records.js';
@@ -27,9 +27,6 @@ export interface StoppedReplica {
   /** The last entry that may be applied. Default: the end of the log. */
   readonly lastIndex?: number | undefined;
 }
-
-/** The group that holds members and users. */
-export const systemGroupOf = ({ partitions }: Identity): number => (partitions > 1 ? SYSTEM_GROUP : FIRST_PARTITION);
 
 /** Opens every group of the member, including those without data. */
 export async function openReplicas(dataDir: string, identity: Identity, stores: Stores): Promise<StoppedReplica[]> {
@@ -76,18 +73,18 @@ export function* commandsFrom(log: GroupLog, first: number): Generator<Command &
 
 /**
  * Applies the whole log, also beyond the commit index: the leader acknowledges a write before its followers learn of the
- * commit. The caller must close the store.
+ * commit. An older state is migrated first. The caller must close the store.
  */
-export async function replay(replica: StoppedReplica, { timers }: Runtime): Promise<MvccStore> {
+export async function replay(replica: StoppedReplica, { timers, logger }: Runtime): Promise<MvccStore> {
   const { group, identity, log, state } = replica;
   const { partitions, grows } = identity;
+  await migrateState(state, logger);
   const store = await openMvcc({
     self: NO_NODE,
     state,
     quotaBytes: 0,
     sequenced: partitions > 1,
     keyOwnershipOf: (table) => new RoutingView(partitions, table).belongingTo(group),
-    mayBeMiscounted: () => true,
     timers,
   });
   try {

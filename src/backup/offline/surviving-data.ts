@@ -5,6 +5,7 @@ import { RoutingTable } from '../../../proto/gen/routing.js';
 import type { SnapshotBlock, SnapshotChange } from '../../../proto/gen/snapshot.js';
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../../proto/slots.js';
 import type { Identity } from '../../data-directory/member-identity.js';
+import { systemGroupOf } from '../../data-directory/member-identity.js';
 import { ConfigError, invariant } from '../../errors.js';
 import { hasCorruptAlarm } from '../../mvcc/apply/corrupt-alarm.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
@@ -19,7 +20,7 @@ import { cut } from '../cluster-snapshot.js';
 import { headTablesOf } from '../head-tables.js';
 import { SnapshotFormat } from '../snapshot-file.js';
 import { finishBatch, finishTransactions, isNewerTable } from './finish-transactions.js';
-import { commandsFrom, replay, type StoppedReplica, systemGroupOf } from './stopped-replica.js';
+import { commandsFrom, replay, type StoppedReplica } from './stopped-replica.js';
 
 type Blocks = AsyncGenerator<SnapshotBlock, void, void>;
 type Replicas = ReadonlyMap<number, StoppedReplica>;

@@ -2,6 +2,7 @@
 
 import { fromName } from '../../bytes.js';
 import { firstIndex } from '../../collections.js';
+import { systemGroupOf } from '../../data-directory/member-identity.js';
 import { putDeferredDeletions } from '../../mvcc/format/deferred-deletions.js';
 import { batches, firstOf } from '../../mvcc/format/feed.js';
 import { type Interval, mergeIntervals } from '../../mvcc/format/key-range.js';
@@ -25,7 +26,7 @@ import { ATTACHED } from '../../mvcc/tables/lease-table.js';
 import type { OrderedStore, Salvage } from '../../runtime/ports.js';
 import { APPLIED_KEY, decodePosition, type Position } from '../../storage/prefixed-records.js';
 import type { GroupLog, GroupState } from '../../storage/storage-types.js';
-import { commandsFrom, type StoppedReplica, systemGroupOf } from '../offline/stopped-replica.js';
+import { commandsFrom, type StoppedReplica } from '../offline/stopped-replica.js';
 import { type FoundKeys, findKeys, readVersion, type Version } from './find-keys.js';
 import { type Effects, effectsOf, keysOf, SkippedWrites } from './logged-writes.js';
 import { SalvagedGroup } from './salvaged-group.js';

@@ -23,8 +23,8 @@ export interface EncryptionOptions {
   readonly isNested?: boolean;
   /** Runs before anything is changed, and may reject. `disk` reads the authoritative form of the data. */
   readonly check?: (disk: Disk, isEncrypted: boolean) => Promise<void>;
-  /** Runs before the data is encrypted or decrypted. `isEncrypted` is the form that it has now. */
-  readonly beforeConversion?: (isEncrypted: boolean) => Promise<void>;
+  /** Runs before the data is encrypted or decrypted, and may reject. The arguments are those of `check`. */
+  readonly beforeConversion?: (disk: Disk, isEncrypted: boolean) => Promise<void>;
   /** The free space for the encrypted or the plaintext form of the stores. Undefined if it is unknown. */
   readonly spareBytesFor?: ((isEncrypted: boolean) => Promise<number | undefined>) | undefined;
 }
@@ -67,7 +67,7 @@ export async function openDisk(runtime: Dependencies, options: EncryptionOptions
   if (operatorKey === undefined || (keys === undefined && isOff)) return { disk, keys: undefined };
   const mustConvert = isOff ? isEncrypted : !isEncrypted;
   if (mustConvert) {
-    await options.beforeConversion?.(isEncrypted);
+    await options.beforeConversion?.(source, isEncrypted);
     await verifyStores(source, options, runtime.logger);
     // An interrupted conversion has used a part of its space already.
     if (keys === undefined || keys.phase === 'encrypted') await checkSpace(source, options, !isEncrypted);

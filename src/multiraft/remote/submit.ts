@@ -12,7 +12,7 @@ import {
   SubmittedMany,
 } from '../../../proto/gen/remote.js';
 import { SpaceReserve, TxnRequest } from '../../../proto/gen/rpc.js';
-import { decodePeerError, errors, peerErrorName, type RpcError, statusOfError } from '../../errors.js';
+import { errors, type RpcError, statusOfError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { hasPut, quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
 import { allowedExcess, reserveOf } from '../../mvcc/eval/reserve.js';
@@ -31,6 +31,7 @@ import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js
 import type { DiskStatus } from '../disk-policy.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
 import type { Pauses } from '../pauses.js';
+import { decodePeerError, peerErrorName } from '../transport/peer-names.js';
 
 /**
  * Tags of SubmittedMany.outcomes, SubmitOutcome.applied, Submitted.delete_range and Submitted.txn. In a long message these

@@ -37,8 +37,6 @@ export interface OpenGroupOptions {
   /** Requests revisions for the group's writes; undefined if the group assigns its own or has no writes. */
   readonly requestRevisions?: RequestRevisions | undefined;
   readonly keyOwnershipOf?: KeyOwnershipOf | undefined;
-  /** See MvccOptions. */
-  readonly mayBeMiscounted?: (() => boolean) | undefined;
   readonly candidacyNumber?: number | undefined;
 }
 
@@ -52,17 +50,8 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
   // As in etcd's --quota-backend-bytes, a negative value means no quota. The store uses 0 for that.
   const quotaBytes = config.quotaBytes === 0 ? limits.quotaBytesDefault : Math.max(0, config.quotaBytes);
   const { logger, timers } = host.runtime;
-  const { sequenced, keyOwnershipOf, mayBeMiscounted } = options;
-  const store = await openMvcc({
-    self,
-    state,
-    quotaBytes,
-    sequenced,
-    keyOwnershipOf,
-    mayBeMiscounted,
-    logger,
-    timers,
-  });
+  const { sequenced, keyOwnershipOf } = options;
+  const store = await openMvcc({ self, state, quotaBytes, sequenced, keyOwnershipOf, logger, timers });
   // An initial voter that has discarded its replica must not bootstrap the group again.
   if (store.confState.voters.length === 0 && options.voters.length > 0 && !log.isDiscarded) {
     store.setConfState(firstConf(options.voters));

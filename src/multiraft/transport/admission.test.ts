@@ -6,7 +6,7 @@ import { OLDEST_CLUSTER_VERSION } from '../../features.js';
 import { message } from '../../raft/message.js';
 import { MessageType, type NodeId } from '../../raft/raft-types.js';
 import { Admission } from './admission.js';
-import { downgraded, LEGACY_DIRECTORY, type Lineage, versionWith } from './lineage.js';
+import { LEGACY_DIRECTORY, type Lineage, versionWith } from './lineage.js';
 import { queryStanding } from './member-query.js';
 import { Transport } from './transport.js';
 
@@ -88,7 +88,8 @@ function recordOf(self: NodeId, data: Data): Lineage | undefined {
   const directories = new Map(Object.entries(data.directories).map(([name, id]) => [idOf(name), id]));
   const { incarnation = 0n, legacy = false, clusterVersion = versionWith(incarnation, OLDEST_CLUSTER_VERSION) } = data;
   const lineage = { incarnation, clusterVersion, formerIncarnation: 0n, legacy, directories };
-  return data.isDowngraded === true ? downgraded(lineage) : lineage;
+  if (data.isDowngraded !== true) return lineage;
+  return { ...lineage, incarnation: 0n, clusterVersion: 0, formerIncarnation: lineage.incarnation, legacy: true };
 }
 
 /** Member 1 dials. */

@@ -52,14 +52,6 @@ export const lineageOf = (peer: PeerLineage): Lineage => ({
   directories: new Map(peer.directories.map(({ memberId, directoryId }) => [memberId, directoryId])),
 });
 
-export const downgraded = (lineage: Lineage): Lineage => ({
-  ...lineage,
-  incarnation: 0n,
-  clusterVersion: 0,
-  formerIncarnation: lineage.incarnation || lineage.formerIncarnation,
-  legacy: true,
-});
-
 /** Whether `witness` has recorded a data directory other than `directory` for `member`. */
 export function knowsOtherDirectory(witness: Lineage, member: NodeId, directory: bigint | undefined): boolean {
   const known = witness.directories.get(member);

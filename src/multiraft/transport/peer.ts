@@ -2,20 +2,13 @@
 
 import type { BeatInit, Frame, PeerCall, PeerLineage, PeerTrace } from '../../../proto/gen/peer.js';
 import { timeLimits } from '../../constants/time.js';
-import {
-  decodePeerError,
-  type ErrorStatus,
-  errors,
-  invariant,
-  peerErrorName,
-  type RpcError,
-  statusOfError,
-} from '../../errors.js';
+import { type ErrorStatus, errors, invariant, type RpcError, statusOfError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { PassingMap } from '../../passing-map.js';
 import { type Message, MessageType, type NodeId } from '../../raft/raft-types.js';
 import type { Clock, Link } from '../../runtime/ports.js';
 import { Liveness } from '../quiescence/liveness.js';
+import { decodePeerError, peerErrorName } from './peer-names.js';
 import type { Batch } from './send-queue.js';
 import { Stream, type StreamTiming } from './stream.js';
 import { appendFlow, CONTROL, failsAt, Outage, requestFlow, responseFlow } from './traffic-classes.js';

@@ -5,8 +5,8 @@
 //    N start, O number           the number of keys in each bucket; see ../state/key-buckets.ts
 // or, until they are converted (../compat), in the layout of release 0.1.0:
 //    k key                       the current version of a key
-//    r, b revision, sub          changes; see ../compat/records/version-blocks.ts
-//    h key', revision, sub       an old version or a tombstone; see ../compat/records/history-records.ts
+//    r, b revision, sub          changes; see src/migrations/records/version-blocks.ts
+//    h key', revision, sub       an old version or a tombstone; see src/migrations/records/history-records.ts
 // The other records are the same in both:
 //    l lease u64                 a lease and its TTL
 //    s lease u64                 a lease stub and its grant index

@@ -7,11 +7,12 @@ import { TxnName, TxnOutcome, TxnState } from '../../../proto/gen/txn.js';
 import { MemoryState, SlowState } from '../../../test/support/fakes/memory-state.js';
 import { turn } from '../../../test/support/fakes/scheduler.js';
 import { limits } from '../../limits.js';
+import { migrateState } from '../../migrations/old-state.js';
+import { convertToRecords } from '../../migrations/records/conversion.js';
 import { EntryType } from '../../raft/raft-types.js';
 import type { KeyRange, StoreIterator, Timers } from '../../runtime/ports.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
-import { convertToRecords } from '../compat/conversion.js';
 import { encodeCommand, encodeGrant, encodeLeaseIds, encodeLeaseLives, stamp } from '../format/command.js';
 import { getDeferredDeletions } from '../format/deferred-deletions.js';
 import { Tag } from '../format/state-records.js';
@@ -346,6 +347,7 @@ describe('a conversion', () => {
       { index: 1, term: 1 },
     );
     await convertToRecords(state.hold());
+    await migrateState(state);
     const store = await open(state);
     expect([store.keyCount, store.current('k')?.kv.modRevision]).toEqual([1, 4]);
   });

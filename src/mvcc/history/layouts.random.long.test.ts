@@ -15,10 +15,11 @@ import {
 import { NEVER, turn } from '../../../test/support/fakes/scheduler.js';
 import { ALL_SEEDS, seeds } from '../../../test/support/seeds.js';
 import { limits } from '../../limits.js';
+import { migrateState } from '../../migrations/old-state.js';
+import { convertToRecords, convertToSegments } from '../../migrations/records/conversion.js';
 import { type Entry, EntryType } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
 import type { StateBatch } from '../../storage/storage-types.js';
-import { convertToRecords, convertToSegments } from '../compat/conversion.js';
 import { encodeCommand, stamp, takesRevision } from '../format/command.js';
 import { attachmentRange, only, RECORD_LAYOUT_TAGS, Tag } from '../format/state-records.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
@@ -207,11 +208,13 @@ class Trial {
     await this.#checkSpace(store, disk, reference);
     const follower = await this.#install(store);
     await store.close();
+    const unconverted = new Set([...crashed, follower]);
     disk.onStep = () => void (steps.float() < 0.2 && crashed.push(disk.copy(new MemoryState())));
     await convertToRecords(disk.hold());
     crashed.push(disk.copy(new MemoryState()));
     await convertToSegments(disk.hold());
     for (const state of [...crashed.splice(0), follower]) {
+      if (!unconverted.has(state)) await migrateState(state);
       const restarted = await this.#open(state);
       await restarted.apply(this.#log.slice(restarted.appliedIndex));
       expect(await stored(restarted)).toEqual(want);

@@ -8,6 +8,7 @@ import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { Replica } from '../../../test/support/fakes/replica.js';
 import { seeds } from '../../../test/support/seeds.js';
 import { limits } from '../../limits.js';
+import { migrateState } from '../../migrations/old-state.js';
 import type { StateBatch } from '../../storage/storage-types.js';
 import type { Current } from '../format/state-records.js';
 import { Versions } from '../state/versions.js';
@@ -60,7 +61,8 @@ async function damagedState(random: SimRandom): Promise<{ state: MemoryState; va
 }
 
 async function expectCorrected(state: MemoryState, values: ReadonlyMap<string, string>): Promise<void> {
-  const replica = await Replica.on(state, false, { mayBeMiscounted: () => true });
+  await migrateState(state);
+  const replica = await Replica.on(state);
   await replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('later') }));
   await replica.compact();
   await replica.store.defragment();

@@ -21,7 +21,9 @@ import {
   txnRange,
 } from '../format/state-records.js';
 import type { History } from '../history/history-types.js';
+import { damaged } from '../history/segments/segment.js';
 import { openHistory, SegmentHistory } from '../history/segments/segment-history.js';
+import { SEGMENTS_KEY } from '../history/segments/segment-list.js';
 import type { Command } from '../state-machine-types.js';
 import { IdempotencyTable } from '../tables/idempotency-table.js';
 import { LeaseKeys } from '../tables/lease-keys.js';
@@ -228,6 +230,9 @@ const NO_RECORDS: View = { iterate: () => ({ nextMany: async () => [], close: as
 /** Loads the tables into new objects, so that the live tables keep serving until loading is complete. */
 export async function loadTables(state: GroupState): Promise<Tables> {
   const disk = state.hold();
+  // Such a state would be served as an empty one.
+  if (disk.getSync(SEGMENTS_KEY) === undefined && getCounters(disk).keyCount > 0)
+    throw disk.failed(damaged('the state has keys, but no list of segments'));
   const history = await openHistory(disk);
   const view = (await isEmpty(disk)) ? NO_RECORDS : disk;
   const [leases, txns, idempotency] = [new LeaseTable(), new TxnTable(), new IdempotencyTable()];

@@ -62,7 +62,7 @@ export class RepairClient {
     this.addresses = new Set([...peerAddressesOf(identity), ...named.map(addressOf)]);
   }
 
-  /** Rejects with RemovedError. Releases before 0.3.0 offer nothing. [compat:peer] */
+  /** Rejects with RemovedError. */
   async query(): Promise<void> {
     const offers = await Promise.all([...this.addresses].map((address) => this.#offersAt(address)));
     this.offers = offers.flat().sort((a, b) => b.index - a.index);

@@ -4,17 +4,9 @@
 // Invariants: the entries, terms and votes in the log do not change, so to Raft a repair is a restart. The old state
 // does not change until the new one is complete and durable.
 
-import { systemGroupOf } from '../../backup/offline/stopped-replica.js';
 import type { NodeConfig } from '../../config.js';
 import { openCheckedDisk } from '../../data-directory/data-directory.js';
-import {
-  FORMAT_WITH_SEGMENTS,
-  formatOf,
-  hasOldVersion,
-  readIdentity,
-  writeFormat,
-  writeIdentity,
-} from '../../data-directory/member-identity.js';
+import { hasOldVersion, readIdentity, systemGroupOf } from '../../data-directory/member-identity.js';
 import {
   type RepairRecord,
   repairRecordIn,
@@ -29,16 +21,17 @@ import { DivergedError, NoSourceError, notRepaired, repairObstacles } from '../.
 import { CorruptionError, DAMAGE_REMEDY, messageOf, RemovedError, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { removeBlockPages } from '../../migrations/block-pages.js';
-import { hasSegments } from '../../mvcc/compat/conversion.js';
+import { migrateLog } from '../../migrations/level-log.js';
+import { recordSegments } from '../../migrations/old-identity.js';
+import { refuseOldMembers } from '../../migrations/upgrade-quorum.js';
 import { isFull } from '../../runtime/io-errors.js';
 import { DAMAGED_FOLDER, REPAIR_FOLDER, type Runtime, STAMP_FILE } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
 import { formsOf, LockedDirectory } from '../../storage/locked-directory.js';
 import { openLogStore } from '../../storage/shared-log.js';
-import { openStateStore, type StateStore } from '../../storage/shared-state.js';
+import { openStateStore } from '../../storage/shared-state.js';
 import { Stamps } from '../../storage/stamps.js';
 import type { GroupLog, GroupState } from '../../storage/storage-types.js';
-import { refuseOldMembers } from '../compat/upgrade-quorum.js';
 import { continues, type Offer, RepairClient } from './repair-client.js';
 
 export const REPAIR_BEGINS = 'the state of this member is damaged or has diverged; repairing it from peers';
@@ -52,11 +45,6 @@ export function needsRepair(error: unknown, dataDir: string): error is Corruptio
   return (
     error.file === 'member/state' || formsOf(`${dataDir}/member/state`).some((folder) => isWithin(error.file, folder))
   );
-}
-
-async function hasAnySegments(states: StateStore): Promise<boolean> {
-  for await (const disk of states.activeGenerations()) if (hasSegments(disk)) return true;
-  return false;
 }
 
 /** The repairs of one process, whose nodes follow one another. */
@@ -157,7 +145,7 @@ export class StateRepair {
     if (client.addresses.size === 0) throw new Error(repairObstacles.noPeer);
     if (hasOldVersion(identity)) await refuseOldMembers(identity, { config, runtime });
 
-    await writeFormat(dataDir, runtime);
+    await migrateLog(dataDir, disk);
     const logStore = await openLogStore(runtime, directory.log);
     try {
       const logs: GroupLog[] = [];
@@ -176,15 +164,13 @@ export class StateRepair {
       const states = await openStateStore(runtime, directory.state);
       try {
         for (const log of logs) await this.#copy(client, log, await states.openGroup(log.group), signal);
-        // Release 0.1.0 would see no keys in segments. The mark keeps the directory from passing for a new one. [compat:data]
-        if (formatOf(identity) < FORMAT_WITH_SEGMENTS && (await hasAnySegments(states)))
-          await writeIdentity(config, runtime, { ...identity, format: FORMAT_WITH_SEGMENTS, hasOldRecords: true });
       } finally {
         await states.close();
       }
     } finally {
       await logStore.close();
     }
+    await recordSegments(dataDir, runtime, identity);
     await removeBlockPages(directory);
     this.#uncounted = undefined;
     const completion = { completed: record.completed + 1, completedMs: clock.wallMs(), cause };

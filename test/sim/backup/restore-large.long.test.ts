@@ -18,6 +18,7 @@ import { type Client, op } from '../../../src/client/index.js';
 import { readIdentity } from '../../../src/data-directory/member-identity.js';
 import type { NodeServices } from '../../../src/kv/node-services.js';
 import { limits } from '../../../src/limits.js';
+import { LockedDirectory } from '../../../src/storage/locked-directory.js';
 import { seeds } from '../../support/seeds.js';
 import { rescueRuntime } from './rescue-runtime.js';
 
@@ -246,9 +247,12 @@ describe.each(seeds(2))('with seed %i', (seed) => {
     for (const name of cluster.names) cluster.crash(name);
     const runtime = rescueRuntime(cluster);
     const identity = await old.wait(readIdentity('/n2', runtime.disk));
-    await expect(old.wait(forceIfRequested(cluster.copyOfConfig('n2'), true, identity, runtime))).rejects.toThrow(
+    const directory = await old.wait(LockedDirectory.lock({ dataDir: '/n2' }, runtime.disk));
+    const closed = { directory, isEncrypted: false, runtime };
+    await expect(old.wait(forceIfRequested(cluster.copyOfConfig('n2'), true, identity, closed))).rejects.toThrow(
       /Nothing was changed.*snapshot save/,
     );
+    await old.wait(directory.release());
     const copies = ['n2', 'n5'].map((name) => ({ dataDir: `/${name}`, original: name }));
     const saved = await old.wait(withStoppedMembers(copies, undefined, runtime, (data) => all(data.blocks())));
     const scene = new Scene(seed + 500);

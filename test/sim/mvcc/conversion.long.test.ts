@@ -15,7 +15,7 @@ import type { NodeConfig } from '../../../src/config.js';
 import { formatOf, readIdentity, writeIdentity } from '../../../src/data-directory/member-identity.js';
 import { CorruptionError, DAMAGE_REMEDY } from '../../../src/errors.js';
 import { NEWEST_CLUSTER_VERSION as NEWEST, OLDEST_CLUSTER_VERSION as OLDEST } from '../../../src/features.js';
-import { convertToRecords, hasRecords, hasSegments } from '../../../src/mvcc/compat/conversion.js';
+import { convertToRecords, hasRecords, hasSegments } from '../../../src/migrations/records/conversion.js';
 import { openStateStore } from '../../../src/storage/shared-state.js';
 import { writeOldDirectory } from '../../support/fakes/old-directory.js';
 import { seeds } from '../../support/seeds.js';
@@ -258,6 +258,58 @@ it('records that release 0.2.0 or 0.3.0 has not converted are converted too', as
   expect(await scene.contents()).toEqual(before);
   await scene.stop('n1');
   expect(await scene.stored('n1')).toEqual(CONVERTED);
+});
+
+it('the records of an interrupted downgrade are converted, although the format is current', async () => {
+  const scene = await new Scene(3, { partitions: 2 }).fill();
+  const before = await scene.contents();
+  await scene.stop('n1');
+  await scene.wait(writeOldDirectory('/n1', scene.cluster.machine('n1').runtime(), NEWEST, true));
+  expect(await scene.stored('n1')).toEqual([NEWEST, 'records']);
+  await scene.start('n1');
+  expect([await scene.contents(), scene.lines.at(-1)]).toEqual([before, ['n1', ENDED]]);
+  await scene.stop('n1');
+  expect(await scene.stored('n1')).toEqual([NEWEST, 'segments']);
+});
+
+describe('a log in a LevelDB', () => {
+  async function downgraded() {
+    const scene = await new Scene(3, { partitions: 2 }).fill();
+    const before = await scene.contents();
+    const { cluster } = scene;
+    await cluster.world.advance(1_000);
+    for (const name of cluster.names) await scene.stop(name);
+    for (const name of cluster.names)
+      await scene.wait(writeDowngradedDirectory(`/${name}`, cluster.machine(name).runtime(), 2));
+    return { scene, cluster, before };
+  }
+
+  it('is neither migrated nor encrypted beside an old member, and is migrated after a stop of all', async () => {
+    const { scene, cluster, before } = await downgraded();
+    await scene.runEarlierRelease('n3', 'without lineage');
+    expect(await scene.refusal('n1')).toMatch('No data was changed');
+    scene.config.encryption = { keys: async () => [Buffer.alloc(32, 1)] };
+    expect(await scene.refusal('n1')).toMatch('No data was changed');
+    const { disk } = cluster.machine('n1');
+    expect([await disk.hasStore('/n1/member/log'), await scene.stored('n1')]).toEqual([true, [2, 'records']]);
+    cluster.crash('n3');
+    await scene.start(...cluster.names);
+    expect(await scene.contents()).toEqual(before);
+  });
+
+  it('is migrated by a forced cluster', async () => {
+    const { scene, before } = await downgraded();
+    Object.assign(scene.config, { forceNewCluster: true, forceBumpRevision: 0 });
+    await scene.start('n1');
+    expect((await scene.contents())[0]).toEqual(before[0]);
+  });
+
+  it('is migrated in the copy from which a snapshot is saved', async () => {
+    const { scene, cluster } = await downgraded();
+    const [copies, runtime] = [[{ dataDir: '/n1', original: 'n1' }], cluster.machine('n1').runtime()];
+    const revision = withStoppedMembers(copies, undefined, runtime, async (data) => data.revision);
+    expect(await scene.wait(revision)).toBeGreaterThan(2 * KEYS);
+  });
 });
 
 describe('offline tools', () => {

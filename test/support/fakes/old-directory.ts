@@ -1,9 +1,13 @@
 // Rewrites the data directory of a stopped member as an earlier release would have left it.
 
-import { systemGroupOf } from '../../../src/backup/offline/stopped-replica.js';
-import { FORMAT_WITH_SEGMENTS, readIdentity, writeIdentity } from '../../../src/data-directory/member-identity.js';
+import {
+  FORMAT_WITH_SEGMENTS,
+  readIdentity,
+  systemGroupOf,
+  writeIdentity,
+} from '../../../src/data-directory/member-identity.js';
 import { INCARNATION_VERSION } from '../../../src/features.js';
-import { convertToRecords } from '../../../src/mvcc/compat/conversion.js';
+import { convertToRecords } from '../../../src/migrations/records/conversion.js';
 import { metaKey } from '../../../src/mvcc/format/state-records.js';
 import { putClusterVersion } from '../../../src/mvcc/tables/member-table.js';
 import type { Runtime } from '../../../src/runtime/ports.js';

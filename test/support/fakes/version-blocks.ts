@@ -1,6 +1,6 @@
-// Writes the version blocks of release 0.1.0, which later releases only read (src/mvcc/compat/records/version-blocks.ts).
+// Writes the version blocks of release 0.1.0, which later releases only read (src/migrations/records/version-blocks.ts).
 
-import { changeKey, decodeChangeRecord } from '../../../src/mvcc/compat/records/version-blocks.js';
+import { changeKey, decodeChangeRecord } from '../../../src/migrations/records/version-blocks.js';
 import type { StatePair } from '../../../src/mvcc/format/feed.js';
 import { only, parseHistoryKey, Tag } from '../../../src/mvcc/format/state-records.js';
 import type { StoredChange } from '../../../src/mvcc/history/history-types.js';

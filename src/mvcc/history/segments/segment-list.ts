@@ -56,7 +56,7 @@ export class SegmentList {
     const { disk } = this;
     this.#isInUse = true;
     const record = disk.getSync(SEGMENTS_KEY);
-    if (record === undefined) return;
+    if (record === undefined) return this.#adopt(await disk.files.list());
     const field = (number: number): number => asBuffer(record).readDoubleLE(8 * number);
     this.#nextId = field(0);
     this.progress = { replaced: { revision: field(1), sub: field(2) }, own: { revision: field(3), sub: field(4) } };
@@ -72,9 +72,14 @@ export class SegmentList {
         this.#declare(segment);
       }
     }
-    this.#orphans = [...files];
-    for (const file of files) this.#nextId = Math.max(this.#nextId, Number(file) + 1 || 0);
+    this.#adopt([...files]);
     this.all = this.flushed = all.sort((a, b) => (isBefore(a.first, b.first) ? -1 : 1));
+  }
+
+  /** Leaves files without records to the next purge. Until then, no new segment may get one of their names. */
+  #adopt(orphans: string[]): void {
+    this.#orphans = orphans;
+    for (const file of orphans) this.#nextId = Math.max(this.#nextId, Number(file) + 1 || 0);
   }
 
   #declare(segment: Segment): void {

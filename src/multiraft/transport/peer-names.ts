@@ -1,8 +1,7 @@
 // The names of errors in the peer protocol. A member identifies a peer's error by its text, so the errors that members
 // act on are sent under a fixed name instead of their message. Release 0.6.0 uses the same names. [compat:peer]
 
-import { decodeError, type ErrorKind, type RpcError } from '../rpc-error.js';
-import { errors } from '../server.js';
+import { decodeError, type ErrorKind, errors, type RpcError } from '../../errors.js';
 
 const NAMES: readonly (readonly [ErrorKind, string])[] = [
   [errors.unnumbered, 'hexkeep: that write came without its revision'],

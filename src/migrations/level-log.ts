@@ -1,6 +1,6 @@
 // Moves the Raft log into log files from the LevelDB in which releases before 0.1.0 kept it, in the same folder.
 // `kvctl downgrade-data` of releases up to 0.6.0 has moved it back. The log's last owner record says which copy is
-// authoritative, so a crash at any point leaves a complete one. [compat:data]
+// authoritative, so a crash at any point leaves a complete one.
 //
 // | last owner record | authoritative |
 // | --- | --- |
@@ -9,37 +9,36 @@
 // | anything else | the log; a leftover LevelDB is removed |
 // | `left` | the LevelDB: the log was converted back |
 
-import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
-import type { Disk, DiskLog, OrderedStore } from '../../runtime/ports.js';
-import { checkStored } from '../group-log.js';
-import { Owner, RecordKind, RecordWriter } from '../log-records.js';
-import type { StoredGroups } from '../stored-groups.js';
-import { decodeEntry, decodeHardState, decodeSnapshotPoint, kindOfKey } from './record-checksums.js';
+import type { Disk, DiskLog, OrderedStore } from '../runtime/ports.js';
+import { checkStored } from '../storage/group-log.js';
+import { Owner, RecordKind, RecordWriter } from '../storage/log-records.js';
+import { StoredGroups } from '../storage/stored-groups.js';
+import { decodeEntry, decodeHardState, decodeSnapshotPoint, kindOfKey } from './level-log-records.js';
+import { recordLogFiles } from './old-identity.js';
 
 const RECORDS = 1_000;
 const BATCH_BYTES = 1024 * 1024;
 
-/**
- * Migrates a LevelDB log, if there is one. Call it before the log is used. Rejects with CorruptionError if the
- * authoritative copy is incomplete.
- */
-export async function takeOver(disk: Disk, path: string, log: DiskLog, groups: StoredGroups): Promise<void> {
-  const isThere = await disk.hasStore(path);
-  if (groups.isInForce) {
-    if (isThere) await disk.removeStore(path);
-    return;
-  }
-  if (isThere) {
-    const store = await disk.openStore(path);
-    try {
-      await copy(store, log, groups);
-    } finally {
-      await store.close();
+const logIn = (dataDir: string): string => `${dataDir}/member/log`;
+
+export const hasLevelLog = (dataDir: string, disk: Disk): Promise<boolean> => disk.hasStore(logIn(dataDir));
+
+/** Does nothing without a LevelDB log. The log must not be open. Rejects with CorruptionError if that LevelDB is incomplete. */
+export async function migrateLog(dataDir: string, disk: Disk): Promise<void> {
+  if (!(await hasLevelLog(dataDir, disk))) return;
+  await recordLogFiles(dataDir, disk);
+  const path = logIn(dataDir);
+  const groups = new StoredGroups();
+  const log = await disk.openLog(path, (data, batch) => groups.replay(data, batch));
+  try {
+    if (!groups.isInForce) {
+      const store = await disk.openStore(path);
+      await copy(store, log, groups).finally(() => store.close());
     }
-    await disk.removeStore(path);
-  } else if (log.next > 1) {
-    throw new CorruptionError(path, -1, 'the log that was converted for an earlier release is missing', DAMAGE_REMEDY);
+  } finally {
+    await log.close();
   }
+  await disk.removeStore(path);
 }
 
 const append = (log: DiskLog, data: Uint8Array): Promise<void> =>

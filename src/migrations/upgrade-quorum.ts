@@ -4,27 +4,27 @@
 // Invariant: the first member raises its data only after one round of queries has found a quorum of the voters with this
 // release, and no member that runs another. Silence proves nothing, because the old cluster may merely be unreachable.
 
-import type { MemberAnswer, MemberAnswerInit } from '../../../proto/gen/peer.js';
-import { addressOf, type NodeConfig } from '../../config.js';
-import { formatOf, hasOldVersion, type Identity, peerAddressesOf } from '../../data-directory/member-identity.js';
-import { OLDEST_CLUSTER_VERSION } from '../../features.js';
-import { Connection } from '../../multiraft/transport/connection.js';
-import { queryMember } from '../../multiraft/transport/member-query.js';
-import { hasLeftOldVersion, refuseOldCluster, refusesOldVersions } from '../../multiraft/transport/old-peers.js';
-import { getConf } from '../../mvcc/format/state-records.js';
-import { MemberTable } from '../../mvcc/tables/member-table.js';
-import { firstConf } from '../../raft/conf-change.js';
-import { isQuorum } from '../../raft/quorum.js';
-import type { NodeId } from '../../raft/raft-types.js';
-import type { Link, Listener, Runtime } from '../../runtime/ports.js';
-import { retryPauses } from '../../runtime/retry.js';
-import { sleep } from '../../runtime/sleep.js';
-import type { GroupState } from '../../storage/storage-types.js';
+import type { MemberAnswer, MemberAnswerInit } from '../../proto/gen/peer.js';
+import { addressOf, type NodeConfig } from '../config.js';
+import { formatOf, hasOldVersion, type Identity, peerAddressesOf } from '../data-directory/member-identity.js';
+import { OLDEST_CLUSTER_VERSION } from '../features.js';
+import { Connection } from '../multiraft/transport/connection.js';
+import { queryMember } from '../multiraft/transport/member-query.js';
+import { hasLeftOldVersion, refuseOldCluster, refusesOldVersions } from '../multiraft/transport/old-peers.js';
+import { getConf } from '../mvcc/format/state-records.js';
+import { MemberTable } from '../mvcc/tables/member-table.js';
+import { firstConf } from '../raft/conf-change.js';
+import { isQuorum } from '../raft/quorum.js';
+import type { NodeId } from '../raft/raft-types.js';
+import type { Link, Listener, Runtime } from '../runtime/ports.js';
+import { retryPauses } from '../runtime/retry.js';
+import { sleep } from '../runtime/sleep.js';
+import type { GroupState } from '../storage/storage-types.js';
 
 interface QuorumOptions {
   readonly config: NodeConfig;
   readonly runtime: Runtime;
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**

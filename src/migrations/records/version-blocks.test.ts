@@ -3,18 +3,19 @@
 
 import { crc32 } from 'node:zlib';
 import { afterEach, expect, it } from 'vitest';
-import { SimRandom } from '../../../../jepsen-lite/runtime/random.js';
-import type { KeyValue } from '../../../../proto/gen/kv.js';
-import { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from '../../../../proto/gen/rpc.js';
-import { MemoryState } from '../../../../test/support/fakes/memory-state.js';
-import { Replica } from '../../../../test/support/fakes/replica.js';
-import { packIntoBlocks } from '../../../../test/support/fakes/version-blocks.js';
-import { seeds } from '../../../../test/support/seeds.js';
-import { limits } from '../../../limits.js';
-import { only, Tag } from '../../format/state-records.js';
-import type { MvccStore } from '../../state-machine.js';
-import { CommandKind } from '../../state-machine-types.js';
-import { convertToRecords } from '../conversion.js';
+import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
+import { MemoryState } from '../../../test/support/fakes/memory-state.js';
+import { Replica } from '../../../test/support/fakes/replica.js';
+import { packIntoBlocks } from '../../../test/support/fakes/version-blocks.js';
+import { seeds } from '../../../test/support/seeds.js';
+import { limits } from '../../limits.js';
+import { only, Tag } from '../../mvcc/format/state-records.js';
+import type { MvccStore } from '../../mvcc/state-machine.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
+import { migrateState } from '../old-state.js';
+import { convertToRecords } from './conversion.js';
 
 const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));
@@ -78,6 +79,7 @@ it.each(SEEDS)('blocks are converted like single records (%i)', async (seed) => 
   for (const [first, last] of flushes) await packIntoBlocks(packed, first, last);
   expect(await blocksIn(packed)).toBeGreaterThan(1);
 
+  await migrateState(packed);
   const converted = await Replica.on(packed);
   expect([await blocksIn(packed), await seen(converted.store)]).toEqual([0, reads]);
 });

@@ -8,9 +8,8 @@
 import { toName } from '../../bytes.js';
 import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
-import { getDeferredDeletions } from '../format/deferred-deletions.js';
-import { batches, firstOf, isEmpty, unpinnedBatches } from '../format/feed.js';
+import { getDeferredDeletions } from '../../mvcc/format/deferred-deletions.js';
+import { batches, firstOf, unpinnedBatches } from '../../mvcc/format/feed.js';
 import {
   type Counters,
   getCounters,
@@ -19,15 +18,16 @@ import {
   RECORD_LAYOUT_TAGS,
   SEGMENT_LAYOUT_TAGS,
   Tag,
-} from '../format/state-records.js';
-import { isBefore } from '../history/history-types.js';
-import { damaged } from '../history/segments/segment.js';
-import { openHistory } from '../history/segments/segment-history.js';
-import { SEGMENTS_KEY } from '../history/segments/segment-list.js';
-import { StateBuilder } from '../history/state-builder.js';
-import { openView } from '../state/state-view.js';
-import { RecordWriter } from './records/record-writer.js';
-import { decodeChangeRecord, scanRecords } from './records/version-blocks.js';
+} from '../../mvcc/format/state-records.js';
+import { isBefore } from '../../mvcc/history/history-types.js';
+import { damaged } from '../../mvcc/history/segments/segment.js';
+import { openHistory } from '../../mvcc/history/segments/segment-history.js';
+import { SEGMENTS_KEY } from '../../mvcc/history/segments/segment-list.js';
+import { StateBuilder } from '../../mvcc/history/state-builder.js';
+import { openView } from '../../mvcc/state/state-view.js';
+import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
+import { RecordWriter } from './record-writer.js';
+import { decodeChangeRecord, scanRecords } from './version-blocks.js';
 
 const START = { revision: 0, sub: 0 };
 const LAST_REVISION = Number.MAX_SAFE_INTEGER - 1;
@@ -36,9 +36,17 @@ export const hasSegments = (disk: Pick<StateGeneration, 'getSync'>): boolean =>
   disk.getSync(SEGMENTS_KEY) !== undefined;
 
 /** Whether the state has anything in the layout of records, in use or left over. */
-export async function hasRecords(disk: StateGeneration): Promise<boolean> {
-  for (const tag of RECORD_LAYOUT_TAGS)
-    if ((await firstOf(disk, { ...only(tag), keysOnly: true })) !== undefined) return true;
+export const hasRecords = (disk: StateGeneration): Promise<boolean> => hasAnyOf(disk, RECORD_LAYOUT_TAGS);
+
+/** A current state that has never had a change lacks segments, but may have a key index. */
+const HISTORY_TAGS = SEGMENT_LAYOUT_TAGS.filter((tag) => tag !== Tag.bucket && tag !== Tag.bucketCounts);
+
+/** Whether `convertToSegments` has work: the state has records, or a conversion to records has left a part of its segments. */
+export const hasOldLayout = async (disk: StateGeneration): Promise<boolean> =>
+  (await hasRecords(disk)) || (!hasSegments(disk) && hasAnyOf(disk, HISTORY_TAGS));
+
+async function hasAnyOf(disk: StateGeneration, tags: readonly number[]): Promise<boolean> {
+  for (const tag of tags) if ((await firstOf(disk, { ...only(tag), keysOnly: true })) !== undefined) return true;
   return false;
 }
 
@@ -47,7 +55,6 @@ export async function hasRecords(disk: StateGeneration): Promise<boolean> {
  * CorruptionError, or with the reason of `signal`.
  */
 export async function convertToSegments(disk: StateGeneration, signal?: AbortSignal): Promise<void> {
-  if (await isEmpty(disk)) return removeUnusedFiles(disk);
   await removeUnusedLayout(disk);
   if (hasSegments(disk) || !(await hasRecords(disk))) return;
   const builder = new StateBuilder(disk);
@@ -130,11 +137,6 @@ export async function removeUnusedLayout(disk: StateGeneration): Promise<void> {
       await disk.write(batch);
     }
   }
-  await removeUnusedFiles(disk);
-}
-
-/** Removes the block files of a state that has no segments. */
-async function removeUnusedFiles(disk: StateGeneration): Promise<void> {
   const files = hasSegments(disk) ? [] : await disk.files.list();
   if (files.length === 0) return;
   await disk.sync();

@@ -1,7 +1,6 @@
 // Writes changes in the layout of release 0.1.0, in which every change is a LevelDB record.
 
-import { toName } from '../../../bytes.js';
-import type { StateGeneration } from '../../../storage/storage-types.js';
+import { toName } from '../../bytes.js';
 import {
   type Current,
   changeBytes,
@@ -12,8 +11,9 @@ import {
   newCounters,
   refOfCurrent,
   Tag,
-} from '../../format/state-records.js';
-import type { StoredChange } from '../../history/history-types.js';
+} from '../../mvcc/format/state-records.js';
+import type { StoredChange } from '../../mvcc/history/history-types.js';
+import type { StateGeneration } from '../../storage/storage-types.js';
 import { putHistoryRecord } from './history-records.js';
 import { changeKey } from './version-blocks.js';
 

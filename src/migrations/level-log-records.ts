@@ -1,14 +1,14 @@
-// The keys and checksummed records of the log in the LevelDB format of releases before 0.1.0. [compat:data]
+// The keys and checksummed records of the log in the LevelDB format of releases before 0.1.0.
 //   [group u32][0x00]              hard state
 //   [group u32][0x01]              snapshot point
 //   [group u32][0x02][index u64]   log entry
 // Every value starts with a CRC-32 over its key and the rest of the value, which detects damaged and misplaced records.
 
-import { crc32 } from '../../checksum.js';
-import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
-import type { Entry, EntryType, HardState } from '../../raft/raft-types.js';
-import { fromPointText } from '../point-text.js';
-import type { LogPoint } from '../storage-types.js';
+import { crc32 } from '../checksum.js';
+import { CorruptionError, DAMAGE_REMEDY } from '../errors.js';
+import type { Entry, EntryType, HardState } from '../raft/raft-types.js';
+import { fromPointText } from '../storage/point-text.js';
+import type { LogPoint } from '../storage/storage-types.js';
 
 const HARD_STATE = 0;
 const SNAPSHOT = 1;

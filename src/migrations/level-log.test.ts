@@ -7,13 +7,15 @@ import {
   hardStateKey,
   snapshotKey,
   writeLevelLog,
-} from '../../../jepsen-lite/old-formats/level-log.js';
-import { SimDisk } from '../../../jepsen-lite/runtime/sim-disk.js';
-import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
-import type { Entry } from '../../raft/raft-types.js';
-import { type LogStore, openLogStore } from '../shared-log.js';
-import type { GroupLog, LogPoint } from '../storage-types.js';
+} from '../../jepsen-lite/old-formats/level-log.js';
+import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
+import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
+import type { Entry } from '../raft/raft-types.js';
+import { type LogStore, openLogStore } from '../storage/shared-log.js';
+import type { GroupLog, LogPoint } from '../storage/storage-types.js';
+import { migrateLog } from './level-log.js';
 
+const LOG = '/a/member/log';
 const STEP_MS = 0.25;
 const GROUPS = [0, 1, 70_000];
 const confState = { voters: [1n, 2n], learners: [3n], votersOutgoing: [], learnersNext: [], autoLeave: false };
@@ -74,16 +76,17 @@ class Machine {
 
   /** Writes to the log in the LevelDB format of earlier releases. */
   async level(write: (put: Put) => void): Promise<void> {
-    const store = await this.disk.openStore('log');
+    const store = await this.disk.openStore(LOG);
     const batch = store.batch();
     write((key, value) => (value === undefined ? batch.del(key) : batch.put(key, value)));
     await this.wait(batch.write({ sync: true }));
     await store.close();
   }
 
-  open(): Promise<LogStore> {
+  async open(): Promise<LogStore> {
+    await migrateLog('/a', this.disk);
     const clock = { monotonicMs: () => this.world.nowMs, wallMs: () => 0 };
-    return openLogStore({ disk: this.disk, clock }, 'log');
+    return openLogStore({ disk: this.disk, clock }, LOG);
   }
 
   async shown(): Promise<string[]> {
@@ -115,7 +118,7 @@ async function expected(): Promise<string[]> {
   const shown = await machine.shown();
   expect(shown.map((log) => log.split(' ').length - 7)).toEqual([30, 25, 0]);
   expect(shown[1]).toMatch(/^15 2 3 2 35 false 1,2 16\.1\.e16 .* 40\.2\.e40$/);
-  expect(await machine.disk.hasStore('log')).toBe(false);
+  expect(await machine.disk.hasStore(LOG)).toBe(false);
   return shown;
 }
 
@@ -141,7 +144,7 @@ it('a log whose downgrade was completed, or interrupted at any step, is migrated
     await machine.level(fill);
     const leave = async (): Promise<void> => {
       const store = await machine.open();
-      await writeLevelLog(machine.disk, 'log', store);
+      await writeLevelLog(machine.disk, LOG, store);
       await store.close();
     };
     await machine.wait(machine.open().then((store) => store.close()));
@@ -164,7 +167,32 @@ it.each<[what: string, change: (put: Put) => void, expectedMessage: string]>([
   const machine = new Machine(1);
   await machine.level(fill);
   await machine.level(change);
-  const before = machine.disk.contents('log');
+  const before = machine.disk.contents(LOG);
   for (let start = 0; start < 2; start++) await expect(machine.wait(machine.open())).rejects.toThrow(expectedMessage);
-  expect(machine.disk.contents('log')).toEqual(before);
+  expect(machine.disk.contents(LOG)).toEqual(before);
+});
+
+it('a log that has not been migrated is not opened as an empty one', async () => {
+  const machine = new Machine(1);
+  await machine.level(fill);
+  const clock = { monotonicMs: () => 0, wallMs: () => 0 };
+  await expect(openLogStore({ disk: machine.disk, clock }, LOG)).rejects.toThrow('opened before its migration');
+});
+
+it('a downgraded log whose LevelDB is gone is reported as missing', async () => {
+  const machine = new Machine(1);
+  await machine.level(fill);
+  const store = await machine.wait(machine.open());
+  await machine.wait(writeLevelLog(machine.disk, LOG, store).then(() => store.close()));
+  await machine.wait(machine.disk.removeStore(LOG));
+  await expect(machine.wait(machine.open())).rejects.toThrow('for an earlier release is missing');
+});
+
+it('releases with a LevelDB log are shut out before it is migrated', async () => {
+  const machine = new Machine(1);
+  await machine.level(fill);
+  await machine.disk.writeFile('/a/member/identity.json', Buffer.from('{"format":2,"memberId":"7"}'));
+  await machine.shown();
+  const stored = Buffer.from((await machine.disk.readFile('/a/member/identity.json')) ?? []);
+  expect(JSON.parse(stored.toString())).toMatchObject({ format: 4, memberId: '7' });
 });

@@ -4,11 +4,18 @@
 //    r revision u64, sub u32     one change
 //    b revision u64, sub u32     [last revision of its flush f64][bytes f64], then [bytes u32][record key][record]...
 
-import { asBuffer } from '../../../bytes.js';
-import { limits } from '../../../limits.js';
-import { batches, Feed, type StatePair, type View } from '../../format/feed.js';
-import { decodeChange, only, POSITION_BYTES, readRevision, Tag, writeRevision } from '../../format/state-records.js';
-import type { StoredChange } from '../../history/history-types.js';
+import { asBuffer } from '../../bytes.js';
+import { limits } from '../../limits.js';
+import { batches, Feed, type StatePair, type View } from '../../mvcc/format/feed.js';
+import {
+  decodeChange,
+  only,
+  POSITION_BYTES,
+  readRevision,
+  Tag,
+  writeRevision,
+} from '../../mvcc/format/state-records.js';
+import type { StoredChange } from '../../mvcc/history/history-types.js';
 
 const HEAD_BYTES = 16;
 const CHANGE_HEAD_BYTES = 4 + 1 + POSITION_BYTES;

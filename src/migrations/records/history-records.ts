@@ -2,10 +2,10 @@
 //
 //    h key', revision, sub     [is a tombstone u8], then the positions of further versions, which are in blocks
 
-import { Scratch } from '../../../storage/scratch.js';
-import type { StateBatch } from '../../../storage/storage-types.js';
-import { historyKey, Tag } from '../../format/state-records.js';
-import type { Position } from '../../history/history-types.js';
+import { historyKey, Tag } from '../../mvcc/format/state-records.js';
+import type { Position } from '../../mvcc/history/history-types.js';
+import { Scratch } from '../../storage/scratch.js';
+import type { StateBatch } from '../../storage/storage-types.js';
 
 const [PUT, TOMBSTONE] = [Buffer.of(0), Buffer.of(1)];
 const KEYS = new Scratch();

@@ -1,4 +1,4 @@
-// States in the layout of release 0.1.0, which a store converts when it loads them.
+// States in the layout of release 0.1.0, which are converted before a store loads them.
 
 import { expect, it } from 'vitest';
 import { checkStore } from '../../../jepsen-lite/checking/store.js';
@@ -7,12 +7,13 @@ import { type MemoryState, SlowState } from '../../../test/support/fakes/memory-
 import { Replica } from '../../../test/support/fakes/replica.js';
 import { turn } from '../../../test/support/fakes/scheduler.js';
 import { CorruptionError } from '../../errors.js';
-import { quotaBytesLeft } from '../eval/request-checks.js';
-import { getCounters, putCounters } from '../format/state-records.js';
-import type { MvccStore } from '../state-machine.js';
-import { CommandKind } from '../state-machine-types.js';
+import { quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
+import { getCounters, putCounters } from '../../mvcc/format/state-records.js';
+import type { MvccStore } from '../../mvcc/state-machine.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
+import { migrateState } from '../old-state.js';
 import { convertToRecords, convertToSegments, hasRecords, hasSegments } from './conversion.js';
-import { changeKey } from './records/version-blocks.js';
+import { changeKey } from './version-blocks.js';
 
 const VALUE_BYTES = 1_000;
 const quotaBytes = 10 * VALUE_BYTES;
@@ -38,6 +39,7 @@ it('history that was compacted during a conversion of release 0.3.0 does not fil
   const batch = state.batch();
   putCounters(batch, { ...getCounters(state), compactRevision: 22 });
   await state.write(batch);
+  await migrateState(state);
   const replica = await Replica.on(state, false, { quotaBytes });
   const { store } = replica;
   expect(store.sizeBytes).toBeGreaterThan(2 * quotaBytes);
@@ -47,16 +49,8 @@ it('history that was compacted during a conversion of release 0.3.0 does not fil
   expect(isFull(store)).toBe(true);
 });
 
-it('a snapshot from a leader that still has records is converted before it is served', async () => {
-  const leader = await recordsOf('abca');
-  const { state, store } = await Replica.on();
-  const replacement = state.replace();
-  await replacement.put(await leader.iterate({}).nextMany(1e9));
-  await store.suspend();
-  await replacement.finish({ index: 4, term: 1 });
-  await store.reload();
-  expect([store.keyCount, store.current('a')?.kv.version]).toEqual([3, 2]);
-  expect([await hasRecords(state.hold()), (await checkStore(store)).problems]).toEqual([false, []]);
+it('a state with records is not served as an empty one', async () => {
+  await expect(Replica.on(await recordsOf('ab'))).rejects.toThrow('the state has keys, but no list of segments');
 });
 
 it('a conversion that has failed keeps the records, and the next one removes its files', async () => {
@@ -66,6 +60,7 @@ it('a conversion that has failed keeps the records, and the next one removes its
   await expect(convertToSegments(state.hold())).rejects.toThrow('too many open files');
   expect([hasSegments(state), state.files.blocks.size]).toEqual([false, 1]);
   state.files.append = append;
+  await migrateState(state);
   const { store } = await Replica.on(state);
   expect([store.keyCount, (await checkStore(store)).problems]).toEqual([2, []]);
 });

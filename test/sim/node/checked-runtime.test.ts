@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { SimCluster } from '../../jepsen-lite/sim/cluster.js';
-import { relocatedDisk } from '../disk/relocated-disk.js';
-import type { Disk, Runtime } from '../runtime/ports.js';
-import { type NodeDeps, startNode } from './node.js';
+import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { relocatedDisk } from '../../../src/disk/relocated-disk.js';
+import { type NodeDeps, startNode } from '../../../src/node/node.js';
+import type { Disk, Runtime } from '../../../src/runtime/ports.js';
 
 const without = <T extends object>(source: T, ...names: (keyof T)[]): T =>
   names.reduce((result, name) => Object.defineProperty(result, name, { value: undefined }), source);
