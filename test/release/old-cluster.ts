@@ -15,6 +15,8 @@ import { until } from '../support/harness/wait.js';
 const PROGRESS = 40;
 const WRITE_PAUSE_MS = 25;
 const READY_MS = 30_000;
+/** The directory's lock, the reserve of disk space, and LevelDB's diagnostic messages, which taking its lock rotates. */
+const NO_DATA = /^member\/(lock|reserve)\/|\/LOG(\.old)?$/;
 
 /** Runs `steps` while clients write, and then checks that every acknowledged write is there. */
 export async function underLoad(
@@ -55,12 +57,11 @@ function filesOf({ options: { dataDir } }: Member): Record<string, string> {
 }
 
 /**
- * Restarts a member with this build, which must exit with 1, name both routes, and leave every file of its data as it was. It
- * may add or rewrite the files of the directory's lock, and the reserve of disk space.
+ * Restarts a member with this build, which must exit with 1, name both routes, and leave every file of its data as it was.
  */
 export async function expectRefused(member: Member): Promise<void> {
   if (member.isRunning) await member.stop();
-  const data = () => Object.entries(filesOf(member)).filter(([path]) => !/lock|reserve/i.test(path));
+  const data = () => Object.entries(filesOf(member)).filter(([path]) => !NO_DATA.test(path));
   const before = data();
   member.kvd = KVD;
   member.start();
