@@ -1,8 +1,11 @@
 // Checks that the clusters, snapshots and backups of earlier releases open whole. README.md describes the fixtures.
 
+import { globSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { Client } from '../../src/client/index.js';
+import { OLDEST_CLUSTER_VERSION } from '../../src/features.js';
 import type { Member } from '../support/harness/member.js';
+import { until } from '../support/harness/wait.js';
 import { type Answers, answersOf, contentsOf, type Expected, historyOf } from './answers.js';
 import { connect, EXPECTED_FILE, Fixture, MEMBERS } from './fixture.js';
 import { LEASES, PREFIXES, repeatedWrite } from './known-writes.js';
@@ -24,15 +27,25 @@ const DOWNGRADED: readonly [name: string, format: number][] = [
   ['downgraded-to-4', 4],
 ];
 
-/** Checks the answers of each member, and that their replicas are equal. */
-async function expectAnswers(members: readonly Member[], { cluster, username }: Expected): Promise<void> {
+/** Checks the answers and the version of each member, and that their replicas are equal. */
+async function expectAnswers(
+  fixture: Fixture,
+  members: readonly Member[],
+  { cluster, username }: Expected,
+): Promise<void> {
   const hashes = new Set<number>();
   for (const member of members) {
     using client = connect(THIS_RELEASE, [member], username);
     expect(await answersOf(THIS_RELEASE, client)).toEqual(cluster);
+    expect((await client.maintenance.status()).details?.clusterVersion).toBe(OLDEST_CLUSTER_VERSION);
+    expect(fixture.formatOf(member.name)).toBe(OLDEST_CLUSTER_VERSION);
     hashes.add((await client.maintenance.hashKv(cluster.contents.revision, { withHistory: true })).hash);
   }
   expect(hashes.size).toBe(1);
+}
+
+async function disarm({ maintenance }: Client): Promise<void> {
+  for (const alarm of await maintenance.alarms()) await maintenance.disarm(alarm);
 }
 
 async function expectLoginAndLimits(members: readonly Member[], root: Client): Promise<void> {
@@ -66,10 +79,10 @@ describe.each(KILLED)('%s', (name, format) => {
     const expected = fixture.readJson<Expected>(EXPECTED_FILE);
     expect(MEMBERS.map((member) => fixture.formatOf(member))).toEqual([format, format, format]);
     const members = await fixture.start(THIS_RELEASE, MEMBERS, expected.flags);
-    await expectAnswers(members, expected);
+    await expectAnswers(fixture, members, expected);
     using client = connect(THIS_RELEASE, members, expected.username);
     await expect(client.kv.put('refused', '')).rejects.toThrow('database space exceeded');
-    for (const alarm of await client.maintenance.alarms()) await client.maintenance.disarm(alarm);
+    await disarm(client);
     expect(await repeatedWrite(THIS_RELEASE, client)).toBe(expected.cluster.contents.revision);
     await expectLoginAndLimits(members, client);
     await expectWritable(client, expected.cluster);
@@ -90,12 +103,53 @@ describe.each(KILLED)('%s', (name, format) => {
   });
 });
 
+// The data of 0.1.0 has another layout, which a start converts. That of 0.5.0 gets only a new format number.
+describe.each(['cluster-0.1.0', 'cluster-0.5.0'])('%s', (name) => {
+  it('the lagging member returns after the others have raised the cluster version', async () => {
+    await using fixture = Fixture.unpack(name);
+    const expected = fixture.readJson<Expected>(EXPECTED_FILE);
+    const first = await fixture.start(THIS_RELEASE, ['n1', 'n2'], expected.flags);
+    const late = await fixture.start(THIS_RELEASE, ['n3'], expected.flags);
+    await expectAnswers(fixture, [...first, ...late], expected);
+  });
+
+  it('a forced new cluster has the writes that were only in the log', async () => {
+    await using fixture = Fixture.unpack(name);
+    const { cluster, flags, username } = fixture.readJson<Expected>(EXPECTED_FILE);
+    const members = await fixture.start(THIS_RELEASE, ['n1'], [...flags, '--force-new-cluster']);
+    using client = connect(THIS_RELEASE, members, username);
+    expect(await contentsOf(THIS_RELEASE, client)).toEqual(cluster.contents);
+  });
+
+  it('the members continue the backup without a new full snapshot', async () => {
+    await using fixture = Fixture.unpack(name);
+    const { flags, username } = fixture.readJson<Expected>(EXPECTED_FILE);
+    const snapshots = (): string[] => globSync('backup/*/full/*', { cwd: fixture.folder });
+    const earlierSnapshots = snapshots();
+    expect(earlierSnapshots).not.toEqual([]);
+    // The fixture's age must not make a full snapshot due.
+    const backup = ['--backup-target=backup', '--backup-retention=0s', '--backup-full-interval=876000h'];
+    using client = connect(THIS_RELEASE, await fixture.start(THIS_RELEASE, MEMBERS, [...flags, ...backup]), username);
+    await disarm(client);
+    const { revision } = await client.kv.put('new', 'new');
+    const contents = await contentsOf(THIS_RELEASE, client);
+    const hasRevision = async (): Promise<boolean> =>
+      (await fixture.kvctl(THIS_RELEASE, 'backup', 'list', 'backup')).includes(`(revision ${revision})`);
+    await until('the backup', hasRevision);
+    await fixture.kill();
+    expect(snapshots()).toEqual(earlierSnapshots);
+    await fixture.restore(THIS_RELEASE, 'restored', 'backup', 'restore', 'backup');
+    using restored = connect(THIS_RELEASE, await fixture.start(THIS_RELEASE, ['restored']), username);
+    expect(await contentsOf(THIS_RELEASE, restored)).toEqual(contents);
+  });
+});
+
 it.each(DOWNGRADED)('%s: all members start, and answer as their release did', async (name, format) => {
   await using fixture = Fixture.unpack(name);
   const expected = fixture.readJson<Expected>(EXPECTED_FILE);
   expect(MEMBERS.map((member) => fixture.formatOf(member))).toEqual([format, format, format]);
   const members = await fixture.start(THIS_RELEASE, MEMBERS, expected.flags);
-  await expectAnswers(members, expected);
+  await expectAnswers(fixture, members, expected);
   using client = connect(THIS_RELEASE, members);
   await expectWritable(client, expected.cluster);
 });

@@ -29,10 +29,9 @@ import { checkStore } from '../../jepsen-lite/checking/store.js';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { RangeRequest } from '../../proto/gen/rpc.js';
 import { StandbyService } from '../../proto/gen/standby.js';
-import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client, op } from '../../src/client/index.js';
 import { RealDisk } from '../../src/disk/real-disk.js';
-import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../../src/features.js';
+import { OLDEST_CLUSTER_VERSION } from '../../src/features.js';
 import { migrateLog } from '../../src/migrations/level-log.js';
 import { migrateState } from '../../src/migrations/old-state.js';
 import { reconcile } from '../../src/multiraft/replica/reconcile.js';
@@ -131,12 +130,11 @@ it('created-group: a member keeps its incarnation, and the keys, history and lea
   const identity = () => JSON.parse(readFileSync(join(member.options.dataDir, 'member', 'identity.json'), 'utf8'));
   const lineage = { incarnation: '9a35bce1d40d4905' };
   expect(identity()).toMatchObject({ format: OLDEST_CLUSTER_VERSION, lineage });
-  await client.call(UpgradeService.finish, {}, 'read');
   const [id = 0n] = await client.lease.list();
   await client.lease.revoke(id);
   expect([await client.kv.get('a/leased'), await client.kv.get('c/leased')]).toEqual([undefined, undefined]);
   expect(await member.stop()).toBe(0);
-  expect(identity()).toMatchObject({ format: NEWEST_CLUSTER_VERSION, lineage });
+  expect(identity()).toMatchObject({ format: OLDEST_CLUSTER_VERSION, lineage });
 });
 
 it.each(['undelivered', 'undelivered-flushed'])(
@@ -214,7 +212,6 @@ it.each(['segments', 'segments-encrypted'])(
       expect(await Promise.all(counts)).toEqual([120, 0, 1]);
     };
     await expectContents();
-    await client.call(UpgradeService.finish, {}, 'read');
     // This collects the compacted changes.
     await client.maintenance.defragment();
     await expectContents();
