@@ -3,6 +3,7 @@
 
 import { isFailedRead } from './errors/failed-reads.js';
 import { Code, RpcError } from './errors/rpc-error.js';
+import { isErrorLike } from './value-kinds.js';
 
 export { clientErrors } from './errors/client.js';
 export {
@@ -38,7 +39,7 @@ export interface ErrorStatus {
 }
 
 /** The message of any thrown value. */
-export const messageOf = (error: unknown): string => (Error.isError(error) ? error.message : String(error));
+export const messageOf = (error: unknown): string => (isErrorLike(error) ? error.message : String(error));
 
 /**
  * Converts any thrown value to the status for the response. Damaged or unreadable data of this member is Unavailable, so

@@ -1,5 +1,6 @@
 // The errors that the client library and kvctl create. No member sends them, so they are not recognised by message.
 
+import { isErrorLike } from '../value-kinds.js';
 import { Code, RpcError, withRetryDelay } from './rpc-error.js';
 import { errors } from './server.js';
 
@@ -41,7 +42,7 @@ export const clientErrors = {
   /** Names the object that `cause` concerns, and keeps its code. */
   about(resource: string, cause: unknown): RpcError {
     const { code, retryable } = cause instanceof RpcError ? cause : { code: Code.unknown, retryable: false };
-    const text = Error.isError(cause) ? cause.message : 'it has failed';
+    const text = isErrorLike(cause) ? cause.message : 'it has failed';
     return new RpcError(code, `${resource}: ${text}`, retryable, { cause });
   },
 

@@ -14,6 +14,8 @@ const CLASS_CHECK = new RegExp(
 const EXEMPT = [
   // The gateway's own parser creates these maps.
   'src/server/gateway/message-reader.ts: instanceof Map',
+  // It only adds to Error.isError.
+  'src/value-kinds.ts: instanceof Error',
 ];
 
 const classChecksIn = (text: string): string[] => scan(text).code.match(CLASS_CHECK) ?? [];

@@ -1,18 +1,19 @@
 // Calls the application's callbacks from background loops, which have no caller that could receive an error.
 
 import { inspect } from 'node:util';
+import { isErrorLike } from '../../value-kinds.js';
 import { isTransient } from './timing.js';
 
 /** Describes a thrown value, which need not be an Error or convertible to a string. */
 export function messageOf(error: unknown): string {
-  if (Error.isError(error)) return String(error.message);
+  if (isErrorLike(error)) return String(error.message);
   return typeof error === 'string' ? error : inspect(error, { breakLength: Number.POSITIVE_INFINITY });
 }
 
 const warnOfFailure = (name: string, error: unknown): void =>
   process.emitWarning(`${name} failed: ${messageOf(error)}`, {
     code: 'HEXKEEP_CALLBACK_FAILED',
-    detail: Error.isError(error) ? error.stack : undefined,
+    detail: isErrorLike(error) ? error.stack : undefined,
   });
 
 /** Takes the result of a callback that is not awaited. If it is a promise that rejects, that becomes a process warning. */
