@@ -106,7 +106,7 @@ export interface NodeServices {
   /** When this member started, on the monotonic clock. */
   readonly runsSinceMs: number;
   /** The connection to another member. */
-  peer(member: bigint): (Pick<Peer, 'up' | 'call' | 'clusterVersion'> & Partial<LinkFigures>) | undefined;
+  peer(member: bigint): (Pick<Peer, 'up' | 'call'> & Partial<LinkFigures>) | undefined;
   readonly membership: Pick<Membership, 'add' | 'update' | 'promote' | 'remove'>;
   /** Bytes that the data directory occupies on disk. */
   diskBytes(): Promise<number>;

@@ -8,7 +8,7 @@ export interface AbsentMember {
   readonly member_id: string;
   readonly name?: string;
   /** Omitted for DISCONNECTED. */
-  readonly reason?: 'DISCONNECTED' | 'NO_RESPONSE' | 'OLDER_VERSION' | 'NOT_STARTED' | 'FAILED';
+  readonly reason?: 'DISCONNECTED' | 'NO_RESPONSE' | 'NOT_STARTED' | 'FAILED';
   readonly error?: string;
 }
 

@@ -59,7 +59,6 @@ export const memberList = (labels: readonly Child[]): HTMLElement => h('span', {
 export function absentNote(absent: readonly AbsentMember[] = []): Child {
   const labels = absent.map(({ member_id, reason, error }) => [
     labelOfId(member_id),
-    reason === 'OLDER_VERSION' && ' (older release)',
     reason === 'FAILED' && ` (${error})`,
     ' ',
   ]);

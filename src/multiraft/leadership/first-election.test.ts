@@ -22,3 +22,11 @@ it.each<[string, Role, NodeId, NodeId[]]>([
 ])('the first election of a group: %s', (_, role, leader, expected) => {
   expect(candidates(role, leader)).toEqual(expected);
 });
+
+it('counts a voter as cold for as long as its host says so', () => {
+  const raft = { role: 'follower' as const, leader: NO_NODE, campaign: () => {} };
+  const parts = { id: 0, preVote: true, raft, store: { confState: { voters: [1n, 2n, 3n] } } };
+  const coldSeconds = (node: NodeId): number => (node === 1n ? 5 : 0);
+  const { candidacy } = new FirstElection(parts, { self: 1n, peer: () => ({ up: true }), coldSeconds });
+  expect([candidacy.isCold(1n), candidacy.isCold(2n)]).toEqual([true, false]);
+});
