@@ -109,8 +109,8 @@ export class MemberBackup {
   #checkRole(): void {
     const { router, memberId: self } = this.#services;
     const { leader } = router.system.leadership;
-    // Keep the role during an election.
-    if (leader === 0n || this.#isClosed) return;
+    // A member keeps its role during an election. One without a role takes one, because its stop may not wait for a leader.
+    if ((leader === 0n && this.#role !== undefined) || this.#isClosed) return;
     const { members, leaving } = router.system.store.memberTable;
     const followers = [...members]
       .filter(([id, { isLearner }]) => id !== leader && !isLearner && !leaving.has(id))

@@ -12,7 +12,12 @@ import { createNodeConfig } from '../../../src/node/node-config.js';
 const WAIT_MS = 60_000;
 
 /** A cluster with a backup, in which every member has a client that writes until its member stops. */
-async function busy(seed: number, size: number, partitions: number, { idleMs, busyMs } = { idleMs: 2_000, busyMs: 700 }) {
+async function busy(
+  seed: number,
+  size: number,
+  partitions: number,
+  { idleMs, busyMs } = { idleMs: 2_000, busyMs: 700 },
+) {
   const cluster = new SimCluster(seed, size);
   const { world, names } = cluster;
   const store = new MemoryStore();
@@ -48,6 +53,7 @@ async function busy(seed: number, size: number, partitions: number, { idleMs, bu
     store,
     clients,
     written,
+    beginStop: (index: number): void => void nodes[index]?.stop(),
     /** Stops these members at once, and returns how long that took. */
     async stop(...indexes: number[]): Promise<number> {
       const startMs = world.nowMs;
@@ -77,6 +83,18 @@ it.each([1, 3].flatMap((size) => [100, 200, 300, 400, 600].map((busyMs) => [size
   async (size, busyMs) => {
     const scene = await busy(size + busyMs, size, 1, { idleMs: 0, busyMs });
     expect(await scene.stop(...Array(size).keys())).toBeLessThan(3_000);
+    expect(scene.written.revision).toBeGreaterThan(1);
+    expect((await scene.end())?.revision).toBeGreaterThanOrEqual(scene.written.revision);
+  },
+);
+
+it.each([0, 1, 2])(
+  'a cluster that stops soon after its start, while member %i hands over, has all its writes in the backup',
+  async (first) => {
+    const scene = await busy(1, 3, 1, { idleMs: 0, busyMs: 100 });
+    scene.beginStop(first);
+    await scene.world.advance(1);
+    await scene.stop(0, 1, 2);
     expect(scene.written.revision).toBeGreaterThan(1);
     expect((await scene.end())?.revision).toBeGreaterThanOrEqual(scene.written.revision);
   },
