@@ -2,7 +2,8 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, connect, type Socket } from 'node:net';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { getCACertificates, setDefaultCACertificates, type TLSSocket } from 'node:tls';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { issue } from '../tls/issue.js';
 import { proxyOf, Transport } from './transport.js';
@@ -119,4 +120,41 @@ it('sends a plain request to the proxy with its signed Host header, unless NO_PR
     String((await new Transport({ HTTP_PROXY, NO_PROXY }).send({ url, method: 'GET', headers: {} })).body);
   expect(await bodyWith('')).toBe(`${url} ${HOST}:${port} Basic ${btoa('user:p@ss')}`);
   expect(await bodyWith('127.0.0.0/24')).toBe('direct');
+});
+
+describe.each(['http', 'https'])('an https proxy for an %s server', (protocol) => {
+  const valid = { notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 3_600_000) };
+  const ca = issue({ ...valid, commonName: 'CA', usages: ['ca'] });
+  const certificate = issue({ ...valid, commonName: 'proxy', hosts: ['localhost'], usages: ['server'] }, ca);
+
+  async function sendThrough(proxy: Server): Promise<unknown> {
+    const url = `https://localhost:${await listen(proxy, 'localhost')}`;
+    const request = { url: `${protocol}://${HOST}:${await listen(createServer(), HOST)}/`, method: 'GET', headers: {} };
+    return new Transport({ HTTP_PROXY: url, HTTPS_PROXY: url }).send(request);
+  }
+
+  it('gets its name in the TLS handshake', async () => {
+    const defaults = getCACertificates();
+    onTestFinished(() => setDefaultCACertificates(defaults));
+    setDefaultCACertificates([ca.cert]);
+    const names: unknown[] = [];
+    const proxy = createSecureServer(certificate).on('secureConnection', (client: TLSSocket) => {
+      names.push(client.servername);
+      client.destroy();
+    });
+    await expect(sendThrough(proxy)).rejects.toThrow();
+    expect(names).toEqual(['localhost']);
+  });
+
+  it('is refused with the remedy if its CA is unknown', async () => {
+    await expect(sendThrough(createSecureServer(certificate))).rejects.toThrow(
+      /^the certificate of the proxy localhost:\d+ is refused: unable to verify.*NODE_EXTRA_CA_CERTS/,
+    );
+  });
+});
+
+it('names the variable whose password has a stray percent sign', () => {
+  expect(() => proxyOf(new URL('https://s3.example.com'), { HTTPS_PROXY: 'user:100%@proxy' })).toThrow(
+    /^HTTPS_PROXY has a "%" in its user or password: write it as %25$/,
+  );
 });

@@ -1,8 +1,16 @@
 // One HTTP request to an S3 server or a token service, directly or through the proxy that the environment names.
 
-import { Agent as HttpAgent, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
+import {
+  type AgentOptions,
+  Agent as HttpAgent,
+  request as httpRequest,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+} from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest, type RequestOptions } from 'node:https';
+import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { TLSSocket } from 'node:tls';
 import { ConfigError } from '../../errors.js';
 import { isListedInNoProxy } from '../../runtime/no-proxy.js';
 import { startTimer } from '../../timer.js';
@@ -27,8 +35,10 @@ const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
 /** A proxy would take these for its own machine. */
 const LOCAL_HOSTS = ['localhost', '127.0.0.1', '::1'];
 
+const hostOf = (url: URL): string => url.hostname.replace(/^\[(.*)\]$/, '$1');
+
 function bypassesProxy(url: URL, env: Environment): boolean {
-  const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
+  const host = hostOf(url);
   const port = url.port || (url.protocol === 'https:' ? '443' : '80');
   return LOCAL_HOSTS.includes(host) || isListedInNoProxy(host, port, env);
 }
@@ -41,20 +51,74 @@ export function proxyOf(url: URL, env: Environment): URL | undefined {
   if (!value || bypassesProxy(url, env)) return undefined;
   const text = value.includes('://') ? value : `http://${value}`;
   if (!/^https?:/i.test(text) || !URL.canParse(text)) throw new ConfigError(`${name} must be an http or https URL`);
-  return new URL(text);
+  const proxy = new URL(text);
+  try {
+    decodeURIComponent(`${proxy.username}:${proxy.password}`);
+  } catch {
+    throw new ConfigError(`${name} has a "%" in its user or password: write it as %25`);
+  }
+  return proxy;
 }
 
 const silence = (): Error => new Error(`no response for ${SILENCE_MS_MAX / 1_000} s`);
 
+/**
+ * Node's agents take no TLS options for an https proxy. They trust only Node's own CAs, and they omit the proxy's name
+ * from the handshake, without which a shared address presents another certificate.
+ */
+function prepareTls(toProxy: Duplex, proxy: URL): void {
+  if (!(toProxy instanceof TLSSocket)) return;
+  // Node's types do not declare this method.
+  if (isIP(hostOf(proxy)) === 0)
+    (toProxy as TLSSocket & { setServername(name: string): void }).setServername(proxy.hostname);
+  toProxy.prependOnceListener('error', (error: Error) => {
+    if (!toProxy.authorizationError) return;
+    error.message = `the certificate of the proxy ${proxy.host} is refused: ${error.message}. A proxy's private CA belongs in NODE_EXTRA_CA_CERTS`;
+  });
+}
+
+type OnConnection = (error: Error | null, connection: Duplex) => void;
+
+/** The agent gets no NO_PROXY, because Node's rules for it know no address ranges such as 10.0.0.0/8. */
+const agentOptionsFor = (proxy: URL): AgentOptions => ({
+  keepAlive: true,
+  timeout: SILENCE_MS_MAX,
+  proxyEnv: { http_proxy: proxy.href, https_proxy: proxy.href },
+});
+
+/** Hands the requests for http servers to the proxy. */
+class ForwardAgent extends HttpAgent {
+  readonly #proxy: URL;
+
+  constructor(proxy: URL) {
+    super(agentOptionsFor(proxy));
+    this.#proxy = proxy;
+  }
+
+  override createConnection(options: RequestOptions, done: OnConnection): Duplex {
+    const toProxy = super.createConnection(options, done) as Duplex;
+    prepareTls(toProxy, this.#proxy);
+    return toProxy;
+  }
+}
+
 /** Node's agent leaves the connection open if the proxy refuses a tunnel, and waits forever for a TLS handshake in one. */
 class TunnelAgent extends HttpsAgent {
-  override createConnection(options: RequestOptions, done: (error: Error | null, tunnel: Duplex) => void): Duplex {
+  readonly #proxy: URL;
+
+  constructor(proxy: URL) {
+    super(agentOptionsFor(proxy));
+    this.#proxy = proxy;
+  }
+
+  override createConnection(options: RequestOptions, done: OnConnection): Duplex {
     const toProxy = super.createConnection(options, (error, tunnel) => {
       timer.cancel();
       if (error) toProxy.destroy();
       done(error, tunnel);
     }) as Duplex;
     const timer = startTimer(SILENCE_MS_MAX, () => toProxy.destroy(silence()));
+    prepareTls(toProxy, this.#proxy);
     return toProxy;
   }
 }
@@ -101,10 +165,7 @@ export class Transport {
   #agentFor(target: URL): HttpAgent | undefined {
     const proxy = proxyOf(target, this.#env);
     if (proxy === undefined) return undefined;
-    const Agent = target.protocol === 'https:' ? TunnelAgent : HttpAgent;
-    // The agent gets no NO_PROXY, because Node's rules for it know no address ranges such as 10.0.0.0/8.
-    const proxyEnv = { http_proxy: proxy.href, https_proxy: proxy.href };
-    const create = (): HttpAgent => new Agent({ keepAlive: true, timeout: SILENCE_MS_MAX, proxyEnv });
-    return this.#agents.getOrInsertComputed(target.protocol, create);
+    const Agent = target.protocol === 'https:' ? TunnelAgent : ForwardAgent;
+    return this.#agents.getOrInsertComputed(target.protocol, () => new Agent(proxy));
   }
 }
