@@ -21,8 +21,16 @@ export function decodeText(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** Like `decodeText`, but an invalid sequence becomes U+FFFD. It is for ASCII formats whose comments may be in any encoding. */
-export const decodeTextLeniently = (bytes: Uint8Array): string | undefined => withoutNul(decode(bytes, false));
+/**
+ * Like `decodeText`, but for ASCII formats, whose comments may be in any encoding: an invalid sequence becomes U+FFFD.
+ * NULs at the end are dropped, because programs that use Mbed TLS write them after PEM.
+ */
+export function decodeTextLeniently(bytes: Uint8Array): string | undefined {
+  const text = decode(bytes, false);
+  let end = text.length;
+  while (text[end - 1] === '\0') end--;
+  return withoutNul(text.slice(0, end));
+}
 
 /** No text has a NUL. UTF-16 without a mark has many, and can be valid UTF-8. */
 const withoutNul = (text: string): string | undefined => (text.includes('\0') ? undefined : text);

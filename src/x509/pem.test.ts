@@ -37,6 +37,11 @@ describe.each<[string, (pem: string) => Buffer]>([
   });
 });
 
+it('a file may end with NULs, as Mbed TLS writes it', () => {
+  const file = Buffer.from(`${own.cert}${own.key}\0\0\0`);
+  expect([chainIn(file), privateKeyIn(file)]).toEqual([own.cert, { pem: own.key }]);
+});
+
 it('a string may have a byte-order mark', () => {
   expect(chainIn(`\ufeff${own.cert}\ufeff${ca}`)).toBe(own.cert + ca);
 });
@@ -46,6 +51,11 @@ it.each<[string, string | Buffer]>([
   ['UTF-16 that a program has read as UTF-8', utf16(`\ufeff${ca}`).toString()],
   ['UTF-8 followed by UTF-16', Buffer.concat([Buffer.from(own.cert), utf16(ca)])],
   ['UTF-16 followed by UTF-8', Buffer.concat([utf16(`\ufeff${own.cert}`), Buffer.from(ca)])],
+  ['UTF-16 of both byte orders', Buffer.concat([utf16(`\ufeff${own.cert}`), utf16(`\ufeff${ca}`).swap16()])],
+  [
+    'UTF-16 that a shell has joined with a newline',
+    Buffer.concat([utf16(`\ufeff${own.cert}`), Buffer.from('\n'), utf16(`\ufeff${ca}`)]),
+  ],
 ])('PEM in %s is refused with the cause', async (_, content) => {
   const cause = /no certificate in PEM; it is not text in UTF-8, or in UTF-16 with a byte-order mark/;
   expect(() => createSecurer({ ca: content }, 'localhost', [])).toThrow(cause);

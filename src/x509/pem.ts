@@ -10,12 +10,16 @@ export interface PemBlock {
   readonly isEncrypted: boolean;
 }
 
+const blockCountOf = (text: string): number => text.split('-----BEGIN ').length - 1;
+
 /** Undefined if the input is no text, or joins files in different encodings, of which some would be ignored. */
 function textOf(input: string | Uint8Array): string | undefined {
   const bytes = Buffer.from(input);
-  if (markedEncoding(bytes)?.startsWith('utf-16') && bytes.includes('-----BEGIN ')) return undefined;
   // Files that were joined have a byte-order mark each.
-  return decodeTextLeniently(bytes)?.replaceAll('\ufeff', '');
+  const text = decodeTextLeniently(bytes)?.replaceAll('\ufeff', '');
+  if (text === undefined || !markedEncoding(bytes)?.startsWith('utf-16')) return text;
+  // Without the NULs, a block also shows if it is in another encoding, or if a single byte has shifted it.
+  return blockCountOf(text) === blockCountOf(bytes.toString('latin1').replaceAll('\0', '')) ? text : undefined;
 }
 
 /** The end of a message about input in which no block was found. It is empty unless the encoding is the cause. */
