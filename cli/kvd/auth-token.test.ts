@@ -93,7 +93,7 @@ describe('--auth-token', () => {
 
   it.each([
     ['HS512,priv-key=@medium.key', 'HS512 needs 64 bytes, but priv-key has 32'],
-    ['ES256,priv-key=@p384.key', 'ES256 needs P-256, but the key uses secp384r1'],
+    ['ES256,priv-key=@p384.key', 'ES256 needs P-256, but priv-key uses secp384r1'],
     ['ES256,priv-key=@ec.key,pub-key=@other.pub', 'pub-key does not belong to priv-key'],
     ['HS256,priv-key=@medium.key,bits=3', 'the unknown option "bits" is ignored'],
   ])('%s starts with a warning', (options, warning) => {
@@ -131,9 +131,10 @@ describe('--auth-token', () => {
     ['jwt,sign-method=RS256,priv-key=@rsa.key,ttl=0', 'ttl must be positive'],
     ['jwt,sign-method=HS256,priv-key=@secret', 'priv-key has 5 bytes, but needs at least 32, so tokens can be forged'],
     ['jwt,sign-method=HS512,priv-key=@short.key', 'create a key with "openssl rand 64", and give it to all members'],
-    ['jwt,sign-method=RS256,priv-key=@small.key', 'the key has 1024 bits, but RS256 needs at least 2048'],
+    ['jwt,sign-method=RS256,priv-key=@small.key', 'priv-key has 1024 bits, but RS256 needs at least 2048'],
+    ['jwt,sign-method=RS256,priv-key=@rsa.key,pub-key=@small.pub', 'pub-key has 1024 bits'],
     ['jwt,sign-method=PS256,pub-key=@small.pub', 'create a key with "openssl genrsa 2048"'],
-    ['jwt,sign-method=ES256,priv-key=@tiny.key', 'the key uses secp112r1: create a key'],
+    ['jwt,sign-method=ES256,priv-key=@tiny.key', 'priv-key uses secp112r1: create a key'],
     ['jwt,bits', '"bits" is not of the form name=value'],
     ['jwt,sign-method=HS256,priv-key=@long.key,aud=', 'aud is empty'],
   ])('%s is refused', (text, reason) => {

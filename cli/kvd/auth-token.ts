@@ -144,16 +144,16 @@ function hmacSigner(algorithm: string, { hash }: Algorithm, secret: Buffer, warn
   };
 }
 
-function checkStrength(name: string, key: KeyObject, warn: Warn): void {
+function checkStrength(name: string, option: string, key: KeyObject, warn: Warn): void {
   const { modulusLength = RSA_BITS_MIN, namedCurve } = key.asymmetricKeyDetails ?? {};
   if (modulusLength < RSA_BITS_MIN)
     failWeak(
-      `the key has ${modulusLength} bits, but ${name} needs at least ${RSA_BITS_MIN}`,
+      `${option} has ${modulusLength} bits, but ${name} needs at least ${RSA_BITS_MIN}`,
       `openssl genrsa ${RSA_BITS_MIN}`,
     );
   const [curve, openssl] = CURVES.get(name) ?? [];
   if (curve === undefined || namedCurve === openssl) return;
-  const fault = `wrong curve: ${name} needs ${curve}, but the key uses ${namedCurve}`;
+  const fault = `wrong curve: ${name} needs ${curve}, but ${option} uses ${namedCurve}`;
   // OpenSSL also knows curves that are small enough to break.
   if (!CURVES.values().some(([, known]) => known === namedCurve))
     fail(`${fault}: create a key with "openssl ecparam -genkey -noout -name ${openssl}"`);
@@ -175,7 +175,7 @@ function keySigner(name: string, { key, hash }: Algorithm, warn: Warn, secret?: 
     publicPem === undefined
       ? createPublicKey(privateKey ?? fail(`${name} needs a priv-key, or a pub-key if tokens are issued elsewhere`))
       : load('pub-key', () => createPublicKey(publicPem));
-  checkStrength(name, publicKey, warn);
+  checkStrength(name, publicPem === undefined ? 'priv-key' : 'pub-key', publicKey, warn);
   if (privateKey !== undefined && !createPublicKey(privateKey).equals(publicKey))
     warn('pub-key does not belong to priv-key, so this member refuses the tokens that it issues');
   // JWT encodes an ECDSA signature as two raw integers, without ASN.1.
