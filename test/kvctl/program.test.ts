@@ -109,7 +109,8 @@ test.each(['', 'null', '[]', '{}', '{"local":"eu"}', '{"local":"eu","regions":{"
 test('without a terminal, passwords are lines of standard input, as in etcdctl', async () => {
   const kvctl = (line: string, stdin: string) => run('kvctl', [endpoints, ...line.split(' ')], { stdin });
   expect((await kvctl('user add root', 'two words\r\ntwo words\r\n')).stdout).toBe('User root created\n');
-  const twice = Buffer.from('\ufeffvoilà\r\nvoilà\r\n', 'utf16le').toString('latin1');
+  // The last character has the byte of a newline in UTF-16.
+  const twice = Buffer.from('\ufeffvoilà上\r\nvoilà上\r\n', 'utf16le').toString('latin1');
   expect((await kvctl('user add ada', twice)).stdout).toBe('User ada created\n');
   await resident.run([endpoints, 'auth', 'enable']);
   const utf16 = Buffer.from('\ufefftwo words\r\n\r\nput a 1\r\n\r\n\r\n', 'utf16le').toString('latin1');

@@ -43,20 +43,26 @@ export const inputText = (bytes: Uint8Array): string => decodeText(bytes) ?? ref
 let takenMark: Buffer = Buffer.alloc(0);
 const withMark = (bytes: Buffer): Buffer => (markedEncoding(bytes) ? bytes : Buffer.concat([takenMark, bytes]));
 
+/** In UTF-16, other characters contain the byte of a newline too. */
+function endsWithNewline(line: Buffer): boolean {
+  const encoding = markedEncoding(line);
+  if (encoding === undefined || encoding === 'utf-8') return line.at(-1) === NEWLINE;
+  if (line.length % 2 !== 0) return false;
+  const last = line.subarray(-2);
+  return (encoding === 'utf-16le' ? last.readUInt16LE() : last.readUInt16BE()) === NEWLINE;
+}
+
 /**
  * Returns the next line of standard input as text, or undefined at its end. Later lines stay unread, for `txn`.
  * Throws ExitError.
  */
 export function readStdinLine(): string | undefined {
-  const bytes: number[] = [];
+  let bytes = Buffer.alloc(0);
   const byte = Buffer.alloc(1);
-  while (bytes.at(-1) !== NEWLINE && readSome(byte) === 1) bytes.push(...byte);
+  while (!endsWithNewline(withMark(bytes)) && readSome(byte) === 1) bytes = Buffer.concat([bytes, byte]);
   if (bytes.length === 0) return undefined;
-  let line = withMark(Buffer.from(bytes));
-  const encoding = markedEncoding(line);
-  if (encoding?.startsWith('utf-16')) takenMark = line.subarray(0, 2);
-  // In UTF-16LE, a zero byte follows the newline.
-  if (encoding === 'utf-16le' && readSome(byte) === 1) line = Buffer.concat([line, byte]);
+  const line = withMark(bytes);
+  if (markedEncoding(line)?.startsWith('utf-16')) takenMark = line.subarray(0, 2);
   return inputText(line).replace(/\r?\n$/, '');
 }
 
