@@ -4,8 +4,11 @@
 // arguments, and it leaves the references to a removed type dangling.
 import { ts } from '../release/typescript.mjs';
 
-/** It is not private, because the package's own subclasses must be able to extend the class. */
-const CLOSED_CONSTRUCTOR = 'protected constructor(internal: never);';
+/**
+ * No value has the type of its parameter. It stays public, and the parameter is not `never` itself, because `InstanceType`
+ * and the `instanceOf` helpers of libraries would refuse the class.
+ */
+export const CLOSED_CONSTRUCTOR = 'constructor(internal: { notPublic: never });';
 
 /** @param {string} text */
 export const parse = (text) => ts.createSourceFile('module.d.ts', text, ts.ScriptTarget.Latest, true);

@@ -2,6 +2,7 @@
 //
 // The compiler's assignability is not enough: it treats two versions of a class with private members as unrelated,
 // compares the parameters of methods in both directions, and does not notice that an optional property was removed.
+import { CLOSED_CONSTRUCTOR } from '../declarations/internals.mjs';
 import { ts } from './typescript.mjs';
 
 const { SymbolFlags, TypeFlags, ModifierFlags, SignatureKind } = ts;
@@ -212,7 +213,8 @@ export class Comparison {
   /** Every overload that the caller may use needs a compatible one on the other side. */
   #signatures(old, now, kind, creator, path) {
     const isCallable = ({ declaration }) =>
-      !hasModifier({ valueDeclaration: declaration }, ModifierFlags.NonPublicAccessibilityModifier);
+      !hasModifier({ valueDeclaration: declaration }, ModifierFlags.NonPublicAccessibilityModifier) &&
+      declaration?.getText() !== CLOSED_CONSTRUCTOR;
     const [supplied, expected] = ordered(old, now, creator).map((type) =>
       this.#checker.getSignaturesOfType(type, kind).filter(isCallable),
     );

@@ -26,7 +26,11 @@ const BREAKING: readonly Change[] = [
   ['class Narrow { m(a: 1 | 2): void }', 'class Narrow { m(a: 1): void }', 'Narrow.m(a): no longer accepts 2'],
   ['class Hidden { m(): void }', 'class Hidden { private m }', 'Hidden.m: was removed'],
   ['interface Tagged { a: 1 }', 'type Tagged = any', 'Tagged: became internal'],
-  ['class Inner {}', 'class Inner { protected constructor(a: never) }', 'new Inner: can no longer be called'],
+  [
+    'class Inner {}',
+    'class Inner { constructor(internal: { notPublic: never }); }',
+    'new Inner: can no longer be called',
+  ],
   ['class Static { static m(): void }', 'class Static {}', 'Static.m: was removed'],
   ['class Closed {}', 'class Closed { private constructor() }', 'new Closed: can no longer be called'],
   ['class Fixed { a: 1 }', 'class Fixed { readonly a: 1 }', 'Fixed.a: became read-only'],

@@ -56,7 +56,7 @@ interface Status {
     term: number;
 }
 export declare class Member {
-    protected constructor(internal: never);
+    constructor(internal: { notPublic: never });
     start(both: Both, wiring: Wiring<string>): import('./parts.js').Result<Status>;
 }
 export {};
@@ -90,8 +90,12 @@ describe('the built declarations', () => {
 
       export const kv: Kv = new Client({ endpoints: ['localhost:2379'] }).kv;
       export const codeOf = (error: unknown) => error instanceof MethodError && error.code;
+      export const instance: InstanceType<typeof Kv> = kv;
+      export const asHelpersTakeIt: new (...args: any[]) => Kv = Kv;
       // @ts-expect-error
       new Kv();
+      // @ts-expect-error
+      new Kv({});
       // @ts-expect-error
       export class Own extends Kv { constructor() { super(); } }
       // @ts-expect-error
