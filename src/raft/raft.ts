@@ -220,7 +220,10 @@ export class Raft implements RaftCore {
     if (m.type === MessageType.preVote || (m.type === MessageType.preVoteResponse && !m.reject)) return true;
     const fromLeader =
       m.type === MessageType.append || m.type === MessageType.heartbeat || m.type === MessageType.snapshot;
+    const elapsed = this.#electionElapsed;
     this.#becomeFollower(m.term, fromLeader ? m.from : NO_NODE);
+    // A candidate that this node rejects must not postpone its campaign, because this node may be the only one that can win.
+    if (m.type === MessageType.vote && !this.#log.isUpToDate(m.index, m.logTerm)) this.#electionElapsed = elapsed;
     return true;
   }
 
