@@ -54,8 +54,10 @@ export interface ClosedStores {
 export interface OpenHooks {
   /** Called if the directory is empty. */
   readonly firstIdentity?: (() => Promise<Identity>) | undefined;
-  /** Called before the data is encrypted or decrypted, with the form that it has now and a disk that reads that form. */
-  readonly beforeEncryptionChange?: (directory: LockedDirectory, disk: Disk, isEncrypted: boolean) => Promise<void>;
+  /** Called before a member's encryption or its key begins to change, with the form that the data has now. */
+  readonly beforeEncryptionChange?: (identity: Identity, closed: ClosedStores) => Promise<void>;
+  /** Called before the stores are copied into their other form, also after an interruption. */
+  readonly beforeConversion?: (directory: LockedDirectory, isEncrypted: boolean) => Promise<void>;
   /** Resolves to the identity to use. */
   readonly prepare?: (identity: Identity, closed: ClosedStores) => Promise<Identity>;
 }
@@ -64,7 +66,7 @@ export interface OpenHooks {
 export async function openDataDirectory(
   config: NodeConfig,
   given: Runtime,
-  { firstIdentity, beforeEncryptionChange, prepare }: OpenHooks = {},
+  { firstIdentity, beforeEncryptionChange, beforeConversion, prepare }: OpenHooks = {},
 ): Promise<DataDirectory> {
   const { dataDir } = config;
   if (await isEtcdDataDir(config, given.disk)) {
@@ -93,20 +95,33 @@ export async function openDataDirectory(
     // A folder that does not exist yet will be on the volume of the other.
     const spareBytesFor = async (isEncrypted: boolean): Promise<number | undefined> =>
       (await spareBytesAt(isEncrypted)) ?? spareBytesAt(!isEncrypted);
+    const closedOn = (disk: Disk, isEncrypted: boolean): ClosedStores => ({
+      directory,
+      isEncrypted,
+      runtime: { ...given, disk },
+      space: {
+        usedBytes: () => usedBytes(directory, isEncrypted),
+        spareBytes: async () => (await spareBytesAt(isEncrypted)) ?? Number.POSITIVE_INFINITY,
+      },
+    });
+    const checkedIdentity = async ({ runtime }: ClosedStores): Promise<Identity> => {
+      const identity = await identify(config, runtime, firstIdentity);
+      stamps.checkOwner(identityFileIn(dataDir), identity);
+      return identity;
+    };
     const relocated = { ...given, disk: directory.disk };
     const { disk, keys } = await openCheckedDisk(directory, stamps, config.encryption, relocated, {
       spareBytesFor,
-      beforeConversion: async (...found) => beforeEncryptionChange?.(directory, ...found),
+      async beforeChange(...found) {
+        const former = closedOn(...found);
+        if (!isNew) await beforeEncryptionChange?.(await checkedIdentity(former), former);
+      },
+      beforeConversion: async (isEncrypted) => beforeConversion?.(directory, isEncrypted),
     });
-    const isEncrypted = keys !== undefined;
-    const runtime = { ...given, disk };
-    const space: DiskSpace = {
-      usedBytes: () => usedBytes(directory, isEncrypted),
-      spareBytes: async () => (await spareBytesAt(isEncrypted)) ?? Number.POSITIVE_INFINITY,
-    };
-    let identity = await identify(config, runtime, firstIdentity);
-    stamps.checkOwner(identityFileIn(dataDir), identity);
-    if (prepare !== undefined) identity = await prepare(identity, { directory, isEncrypted, runtime, space });
+    const closed = closedOn(disk, keys !== undefined);
+    const { isEncrypted, runtime, space } = closed;
+    let identity = await checkedIdentity(closed);
+    if (prepare !== undefined) identity = await prepare(identity, closed);
     const stores = await openStores(`${dataDir}/member`, runtime);
     opened = stores;
     // Releases before 0.4.0 leave a store here if they stop during a snapshot. [compat:data]
@@ -157,15 +172,20 @@ export const openCheckedDisk = (
   stamps: Stamps,
   encryption: NodeConfig['encryption'],
   runtime: Runtime,
-  { spareBytesFor, beforeConversion }: Pick<EncryptionOptions, 'spareBytesFor' | 'beforeConversion'> = {},
+  {
+    spareBytesFor,
+    beforeChange,
+    beforeConversion,
+  }: Pick<EncryptionOptions, 'spareBytesFor' | 'beforeChange' | 'beforeConversion'> = {},
 ): Promise<OpenedDisk> =>
   openDisk(runtime, {
     encryption,
     ...dataIn(directory.dataDir),
     isNested: directory.hasNestedStore,
     spareBytesFor,
-    async beforeConversion(disk, isEncrypted) {
-      await beforeConversion?.(disk, isEncrypted);
+    beforeChange,
+    async beforeConversion(isEncrypted) {
+      await beforeConversion?.(isEncrypted);
       await stamps.recordForm(isEncrypted);
     },
     check: (...found) => stamps.check(...found),

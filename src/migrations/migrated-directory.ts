@@ -1,17 +1,17 @@
 // Opens a member's data directory, and first brings older data into the only form that a node serves
 // (docs/design/storage.md).
 
+import type { NodeConfig } from '../config.js';
 import { type DataDirectory, type OpenHooks, openDataDirectory } from '../data-directory/data-directory.js';
-import { hasOldVersion, identityFileIn, readIdentity, writeIdentity } from '../data-directory/member-identity.js';
+import { hasOldVersion, type Identity, writeIdentity } from '../data-directory/member-identity.js';
 import type { Runtime } from '../runtime/ports.js';
 import type { StateStore } from '../storage/shared-state.js';
 import { migrateBlockPages } from './block-pages.js';
 import { type MigrationOptions, migrateOldData } from './old-data.js';
 import { hasOldLayout } from './records/conversion.js';
-import { refuseOldMembers } from './upgrade-quorum.js';
 
 /**
- * Like `openDataDirectory`. The hook `prepare` sees the data before its migration. Also rejects with ConfigError if the running
+ * Like `openDataDirectory`. The hook `prepare` sees the data of a forced cluster before its migration. Also rejects with ConfigError if the running
  * members are too old, and with the reason of `signal`.
  */
 export async function openMigratedDirectory(
@@ -21,12 +21,11 @@ export async function openMigratedDirectory(
   const { config, firstIdentity, prepare } = options;
   const hooks: OpenHooks = {
     firstIdentity,
-    async beforeEncryptionChange(directory, disk, isEncrypted) {
-      if (!(await disk.exists(identityFileIn(config.dataDir)))) return;
-      const identity = await readIdentity(config.dataDir, disk);
-      if (hasOldVersion(identity)) await refuseOldMembers(identity, { config, runtime });
-      await migrateBlockPages(directory, isEncrypted);
+    // Until the data is raised, its former release must be able to start with its former flags.
+    async beforeEncryptionChange(identity, closed) {
+      if (hasOldVersion(identity) && !isForced(identity, config)) await migrateOldData(identity, closed, options);
     },
+    beforeConversion: migrateBlockPages,
     prepare: async (found, closed) => migrateOldData((await prepare?.(found, closed)) ?? found, closed, options),
   };
   const data = await openDataDirectory(config, runtime, hooks);
@@ -42,6 +41,10 @@ export async function openMigratedDirectory(
   }
   return openDataDirectory(config, runtime, hooks);
 }
+
+/** Whether this start forces a new cluster, or completes one. Such a member waits for no other. */
+const isForced = ({ forcing }: Identity, { forceNewCluster }: NodeConfig): boolean =>
+  forcing === undefined ? forceNewCluster === true : forcing !== 'done';
 
 const CLOSE_FAILED = 'error while closing the stores for a conversion';
 

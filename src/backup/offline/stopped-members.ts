@@ -67,7 +67,7 @@ export async function withStoppedMembers<T>(
           ...dataIn(dataDir),
           isNested: directory.hasNestedStore,
           check: (...found) => stamps.check(...found),
-          beforeConversion: (_, isEncrypted) => migratePages(isEncrypted),
+          beforeConversion: migratePages,
         },
       );
       await migratePages(keys !== undefined);

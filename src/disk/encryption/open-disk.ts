@@ -23,8 +23,13 @@ export interface EncryptionOptions {
   readonly isNested?: boolean;
   /** Runs before anything is changed, and may reject. `disk` reads the authoritative form of the data. */
   readonly check?: (disk: Disk, isEncrypted: boolean) => Promise<void>;
-  /** Runs before the data is encrypted or decrypted, and may reject. The arguments are those of `check`. */
-  readonly beforeConversion?: (disk: Disk, isEncrypted: boolean) => Promise<void>;
+  /**
+   * Runs before the first write of an encryption, a decryption or a change of the operator's key, and may reject. It does not run
+   * if a conversion was interrupted. The arguments are those of `check`, and `disk` reads the small files too.
+   */
+  readonly beforeChange?: ((disk: Disk, isEncrypted: boolean) => Promise<void>) | undefined;
+  /** Runs before the stores are copied, also after an interruption, and may reject. The small files may have either form then. */
+  readonly beforeConversion?: (isEncrypted: boolean) => Promise<void>;
   /** The free space for the encrypted or the plaintext form of the stores. Undefined if it is unknown. */
   readonly spareBytesFor?: ((isEncrypted: boolean) => Promise<number | undefined>) | undefined;
 }
@@ -66,14 +71,18 @@ export async function openDisk(runtime: Dependencies, options: EncryptionOptions
   const isOff = encryption?.isOff === true;
   if (operatorKey === undefined || (keys === undefined && isOff)) return { disk, keys: undefined };
   const mustConvert = isOff ? isEncrypted : !isEncrypted;
+  const changesKey = keys?.name !== nameOfKey(operatorKey);
+  // An interrupted conversion has begun its change, and has used a part of its space already.
+  if (keys === undefined || keys.phase === 'encrypted') {
+    if (mustConvert) await checkSpace(source, options, !isEncrypted);
+    if (mustConvert || changesKey) await options.beforeChange?.(source, isEncrypted);
+  }
   if (mustConvert) {
-    await options.beforeConversion?.(source, isEncrypted);
+    await options.beforeConversion?.(isEncrypted);
     await verifyStores(source, options, runtime.logger);
-    // An interrupted conversion has used a part of its space already.
-    if (keys === undefined || keys.phase === 'encrypted') await checkSpace(source, options, !isEncrypted);
   }
   if (keys === undefined) keys = await KeyRing.create(files, 'encrypting', operatorKey);
-  else if (keys.name !== nameOfKey(operatorKey)) await renew(keys, operatorKey, runtime.logger);
+  else if (changesKey) await renew(keys, operatorKey, runtime.logger);
   keys.remember(operatorKeys ?? []);
   const encrypted = encryptedWith(keys);
   const converter = new Converter(runtime, options, keys, encrypted);

@@ -6,7 +6,7 @@ import { ConfigError } from '../../errors.js';
 import { OLDEST_CLUSTER_VERSION } from '../../features.js';
 
 export const UPGRADE_ROUTES =
-  'To upgrade without a stop, start this member with the release of the others, upgrade all members to 0.6.0 one at a time, run "kvctl upgrade finish", and then install this release. Or save a snapshot, stop all members, and then start them with this release; only that snapshot leads back';
+  'To upgrade without a stop, start this member with the release of the others, upgrade all members to 0.6.0 one at a time, run "kvctl upgrade finish", and then install this release. Or save a snapshot, stop all members, and then start them with this release; after that, only a snapshot leads back to a release before 0.6.0';
 
 /** `clusterVersion` is 0 if the members report none. */
 export function oldClusterError(clusterVersion: number): ConfigError {

@@ -9,6 +9,7 @@ import { limits } from '../../limits.js';
 import { Connection } from '../../multiraft/transport/connection.js';
 import { areDifferentHistories, EARLIER_RELEASE, lineageOf } from '../../multiraft/transport/lineage.js';
 import { queryMember } from '../../multiraft/transport/member-query.js';
+import { runsAtOldVersion } from '../../multiraft/transport/old-peers.js';
 import { Prover } from '../../multiraft/transport/prover.js';
 import { importRecords } from '../../mvcc/history/segments/segment-transfer.js';
 import { decodeChunk } from '../../mvcc/state-transfer.js';
@@ -76,6 +77,8 @@ export class RepairClient {
       return [];
     if (response.removed) throw new RemovedError(memberId.toString(16), this.#dataDir);
     for (const learned of peerAddressesOf({ memberId, members: response.members })) this.addresses.add(learned);
+    // Such a member may have a state that no release since 0.4.0 has converted or counted.
+    if (runsAtOldVersion(response.lineage)) return [];
     const source = { address, memberId: response.lineage.memberId };
     return response.offers.map((offer) => ({ ...offer, ...source }));
   }

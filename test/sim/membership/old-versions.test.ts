@@ -3,25 +3,32 @@
 
 import { expect, it, vi } from 'vitest';
 import { Frame, type MemberAnswerInit } from '../../../proto/gen/peer.js';
-import { readIdentity, writeIdentity } from '../../../src/data-directory/member-identity.js';
+import type { EncryptionConfig, NodeConfig } from '../../../src/config.js';
+import { dataIn, readIdentity, writeIdentity } from '../../../src/data-directory/member-identity.js';
+import { encryptedPath } from '../../../src/disk/encryption/encrypted-disk.js';
+import { keyFileIn, openDisk } from '../../../src/disk/encryption/open-disk.js';
 import { CorruptionError, DAMAGE_REMEDY } from '../../../src/errors.js';
 import { OLDEST_CLUSTER_VERSION as OLDEST } from '../../../src/features.js';
 import { queryMember } from '../../../src/multiraft/transport/member-query.js';
+import { RepairClient } from '../../../src/node/repair/repair-client.js';
 import { writeOldDirectory } from '../../support/fakes/old-directory.js';
-import { ROUTES, THIS_RELEASE, UpgradeScene } from '../../support/fakes/upgrade-scene.js';
+import { type Release, ROUTES, THIS_RELEASE, UpgradeScene } from '../../support/fakes/upgrade-scene.js';
 
 const OLD = OLDEST - 1;
 
 /** A stopped cluster, in which the members `old` have the old version. By default all have. */
-async function stopped(size: number, old?: readonly string[]): Promise<UpgradeScene> {
-  const scene = new UpgradeScene(size);
+async function stopped(size: number, old?: readonly string[], config?: Partial<NodeConfig>): Promise<UpgradeScene> {
+  const scene = new UpgradeScene(size, config);
   const { cluster } = scene;
   await scene.start(THIS_RELEASE, ...cluster.names);
   await scene.write();
   await cluster.world.advance(1_000);
   await scene.stop(...cluster.names);
-  for (const name of old ?? cluster.names)
-    await scene.wait(writeOldDirectory(`/${name}`, cluster.machine(name).runtime(), OLD));
+  for (const name of old ?? cluster.names) {
+    const runtime = cluster.machine(name).runtime();
+    const { disk } = await scene.wait(openDisk(runtime, { encryption: config?.encryption, ...dataIn(`/${name}`) }));
+    await scene.wait(writeOldDirectory(`/${name}`, { ...runtime, disk }, OLD));
+  }
   return scene;
 }
 
@@ -33,7 +40,12 @@ async function runOldMember(scene: UpgradeScene, name: string, state: 'serves' |
   const { clusterId, memberId, lineage } = await identityOf(scene, name);
   const answer: MemberAnswerInit =
     state === 'serves'
-      ? { clusterId, dataFormat: OLD, lineage: { memberId, incarnationId: lineage?.incarnation, clusterVersion: OLD } }
+      ? {
+          clusterId,
+          dataFormat: OLD,
+          lineage: { memberId, incarnationId: lineage?.incarnation, clusterVersion: OLD },
+          offers: [{ group: 1, index: 1, term: 1 }],
+        }
       : { refused: 'this member is converting its data; retry', dataFormat: 7 };
   const { network } = scene.cluster.machine(name).runtime();
   await network.listen(`${name}:2380`, (link) => {
@@ -118,4 +130,64 @@ it('a damaged state is not repaired from old members', async () => {
   returned.resolve();
   await cluster.world.advance(5_000);
   expect([cluster.failures.at(-1), await scene.format('n1')]).toEqual([expect.stringMatching(ROUTES), OLD]);
+});
+
+const withKeys = (...fills: number[]): EncryptionConfig => ({
+  keys: async () => fills.map((fill) => Buffer.alloc(32, fill)),
+});
+
+it.each([
+  ['encrypts its data', undefined, withKeys(1)],
+  ['decrypts its data', withKeys(1), { ...withKeys(1), isOff: true }],
+  ['changes its key', withKeys(1), withKeys(2, 1)],
+])('a member %s only once it has met a quorum', async (_, before, encryption) => {
+  const scene = await stopped(3, undefined, { encryption: before });
+  const { cluster } = scene;
+  const keyFile = () => scene.wait(cluster.machine('n1').runtime().disk.readFile(keyFileIn('/n1')));
+  const former = await keyFile();
+  const withNewFlags: Release = (config, ...rest) => THIS_RELEASE({ ...config, encryption }, ...rest);
+  scene.launch(withNewFlags, 'n1');
+  await cluster.world.advance(10_000);
+  expect(await keyFile()).toEqual(former);
+  await scene.start(withNewFlags, ...cluster.names);
+  await scene.expectWrites(...cluster.names);
+  expect(await keyFile()).not.toEqual(former);
+});
+
+it('a forced cluster waits for no quorum before it encrypts its data', async () => {
+  const scene = await stopped(3);
+  scene.cluster.reconfigure({ encryption: withKeys(1), forceNewCluster: true, forceBumpRevision: 0 });
+  await scene.start(THIS_RELEASE, 'n1');
+  await scene.expectWrites('n1');
+});
+
+it.each([
+  ['the supported', []],
+  ['an old', ['n1']],
+])('a member at %s version completes an encryption that a crash has interrupted', async (_, old) => {
+  const scene = await stopped(1, old);
+  const { cluster } = scene;
+  const { disk } = cluster.machine('n1');
+  const openStore = disk.openStore.bind(disk);
+  let isCopying = false;
+  const spy = vi.spyOn(disk, 'openStore').mockImplementation((path, ...rest) => {
+    isCopying ||= path === encryptedPath('/n1/member/state');
+    return isCopying ? new Promise(() => {}) : openStore(path, ...rest);
+  });
+  cluster.reconfigure({ encryption: withKeys(1) });
+  scene.launch(THIS_RELEASE, 'n1');
+  await cluster.world.until('the copy begins', 60_000, () => isCopying);
+  cluster.crash('n1');
+  spy.mockRestore();
+  await scene.start(THIS_RELEASE, 'n1');
+  await scene.expectWrites('n1');
+});
+
+it('a repair takes no offer of a member that still runs at an old version', async () => {
+  const scene = await stopped(3, ['n3']);
+  await runOldMember(scene, 'n3');
+  const config = { dataDir: '/n1', initialCluster: [], listenPeerUrls: [] } as unknown as NodeConfig;
+  const client = new RepairClient(config, await identityOf(scene, 'n1'), scene.cluster.machine('n1').runtime());
+  await scene.wait(client.query());
+  expect(client.offers).toEqual([]);
 });
