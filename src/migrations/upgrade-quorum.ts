@@ -10,7 +10,12 @@ import { formatOf, hasOldVersion, type Identity, peerAddressesOf } from '../data
 import { OLDEST_CLUSTER_VERSION } from '../features.js';
 import { Connection } from '../multiraft/transport/connection.js';
 import { queryMember } from '../multiraft/transport/member-query.js';
-import { hasLeftOldVersion, refuseOldCluster, refusesOldVersions } from '../multiraft/transport/old-peers.js';
+import {
+  hasLeftOldVersion,
+  type LocatedAnswer,
+  refuseOldCluster,
+  refusesOldVersions,
+} from '../multiraft/transport/old-peers.js';
 import { getConf } from '../mvcc/format/state-records.js';
 import { MemberTable } from '../mvcc/tables/member-table.js';
 import { firstConf } from '../raft/conf-change.js';
@@ -119,7 +124,7 @@ const addressesOf = (identity: Identity, { initialCluster, name }: NodeConfig): 
 async function queryPeers(addresses: readonly string[], identity: Identity, runtime: Runtime): Promise<MemberAnswer[]> {
   const { clusterId, memberId, lineage } = identity;
   const own = lineage?.incarnation ?? 0n;
-  const isOfThisCluster = (response: MemberAnswer | undefined): response is MemberAnswer => {
+  const isOfThisCluster = (response: LocatedAnswer | undefined): response is LocatedAnswer => {
     if (response === undefined) return false;
     // A member that has not started its node responds only to queries for its cluster, and without the cluster's ID.
     // Releases 0.4.0 to 0.6.0 report just their format.
@@ -128,7 +133,10 @@ async function queryPeers(addresses: readonly string[], identity: Identity, runt
     const theirs = response.lineage?.incarnationId ?? 0n;
     return own === 0n || theirs === 0n || own === theirs;
   };
-  const queries = [...new Set(addresses)].map((address) => queryMember(runtime, address, { clusterId, memberId }));
+  const queries = [...new Set(addresses)].map(async (address): Promise<LocatedAnswer | undefined> => {
+    const response = await queryMember(runtime, address, { clusterId, memberId });
+    return response && { ...response, address };
+  });
   const responses = (await Promise.all(queries)).filter(isOfThisCluster);
   refuseOldCluster(responses, (sender) => !refusesOldVersions(sender));
   return responses;

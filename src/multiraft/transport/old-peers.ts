@@ -8,11 +8,15 @@ import { OLDEST_CLUSTER_VERSION } from '../../features.js';
 export const UPGRADE_ROUTES =
   'To upgrade without a stop, start this member with the release of the others, upgrade all members to 0.6.0 one at a time, run "kvctl upgrade finish", and then install this release. Or save a snapshot, stop all members, and then start them with this release; after that, only a snapshot leads back to a release before 0.6.0';
 
-/** `clusterVersion` is 0 if the members report none. */
-export function oldClusterError(clusterVersion: number): ConfigError {
+/** `address` is where the response came from, if the caller knows that. */
+export type LocatedAnswer = MemberAnswer & { readonly address?: string };
+
+/** `clusterVersion` is 0 if the members report none. `addresses` are those at which they have responded. */
+export function oldClusterError(clusterVersion: number, addresses: readonly string[] = []): ConfigError {
+  const where = addresses.length > 0 ? `Such a member runs at ${addresses.join(' and at ')}. ` : '';
   const found = clusterVersion > 0 ? `version ${clusterVersion}` : 'an older version';
   return new ConfigError(
-    `this release needs cluster version ${OLDEST_CLUSTER_VERSION}, but the running members are at ${found}: they have a release before 0.6.0, or their upgrade to 0.6.0 is not finished. No data was changed. ${UPGRADE_ROUTES}`,
+    `this release needs cluster version ${OLDEST_CLUSTER_VERSION}, but the running members are at ${found}: they have a release before 0.6.0, or their upgrade to 0.6.0 is not finished. No data was changed. ${where}${UPGRADE_ROUTES}`,
   );
 }
 
@@ -38,8 +42,12 @@ export function runsAtOldVersion(sender: PeerLineage | undefined): boolean {
  * Throws ConfigError if a responder is old, unless another shows that the cluster has left the old version behind. The old
  * responder then merely lags, or is refused by the others.
  */
-export function refuseOldCluster(responses: readonly MemberAnswer[], isOld = runsAtOldVersion): void {
+export function refuseOldCluster(responses: readonly LocatedAnswer[], isOld = runsAtOldVersion): void {
   const old = responses.filter(({ lineage }) => isOld(lineage));
   if (old.length === 0 || responses.some(hasLeftOldVersion)) return;
-  throw oldClusterError(Math.max(...old.map(({ lineage }) => lineage?.clusterVersion ?? 0)));
+  const clusterVersion = Math.max(...old.map(({ lineage }) => lineage?.clusterVersion ?? 0));
+  throw oldClusterError(
+    clusterVersion,
+    old.flatMap(({ address }) => address ?? []),
+  );
 }

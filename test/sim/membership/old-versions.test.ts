@@ -83,6 +83,14 @@ it('a minority waits, and reports nothing that an earlier release would count to
   await scene.expectWrites('n3');
 });
 
+it('a waiting member exits when an old one returns, and names its address', async () => {
+  const scene = await stopped(3);
+  scene.launch(THIS_RELEASE, 'n1');
+  await scene.cluster.world.advance(5_000);
+  await runOldMember(scene, 'n3');
+  expect([await scene.exit(), await scene.format('n1')]).toEqual([expect.stringContaining('runs at n3:2380. '), OLD]);
+});
+
 it('a member that keeps exiting does not complete the quorum of one that cannot reach the old member', async () => {
   const scene = await stopped(3);
   const { cluster } = scene;
