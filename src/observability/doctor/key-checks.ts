@@ -33,11 +33,11 @@ export const backupKey: Check = ({ reports }) => {
       members: [writer],
     });
   } else if (keys.length > 0) {
-    const rest = keys.length < neededKeys.length ? ' A part of it is plaintext.' : '';
+    const rest = keys.length < neededKeys.length ? ' A part of the backup is plaintext.' : '';
     problems.push({
       severity: Severity.NOTE,
       summary: `The backup is encrypted with ${keysText(keys)}.`,
-      cause: `A restore needs that in --encryption-key-file.${rest}`,
+      cause: `A restore needs ${keysText(keys)} in --encryption-key-file.${rest}`,
       action: 'Keep a copy of the key file apart from the members and from the backup.',
     });
   }
