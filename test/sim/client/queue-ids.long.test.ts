@@ -141,6 +141,29 @@ it('adds 123 jobs with IDs in one attempt, and acknowledges 122 in another', () 
     expect(await queue.counts()).toMatchObject({ ready: 1, active: 0 });
   }));
 
+it.each([
+  ['adds', {}, 122],
+  ['acknowledges', {}, 121],
+  ['acknowledges', { keepIdMs: 0 }, 119],
+] as const)(
+  'an attempt that %s a job with an ID and %o leaves the %i operations of the reference',
+  (step, keep, left) =>
+    inScene(async ({ client, session }) => {
+      const queue = client.queue.open('q');
+      const options = { id: 'a', ...keep };
+      if (step === 'acknowledges') await queue.enqueue(null, options);
+      const job = step === 'acknowledges' ? await queue.claim(session) : undefined;
+      const commit = (puts: number) =>
+        client.atomically((tx) => {
+          for (let i = 0; i < puts; i++) tx.put(`own/${i}`, '');
+          if (job) job.ackIn(tx);
+          else queue.enqueueIn(tx, null, options);
+        });
+      await expect(commit(left + 1)).rejects.toThrow('too many operations');
+      await commit(left);
+    }),
+);
+
 it.each(['enqueue', 'enqueueIn', 'an enqueue that it does not await'] as const)(
   'the handler of a weekly job adds its successor with %s, as in 0.5.0',
   (method) =>
