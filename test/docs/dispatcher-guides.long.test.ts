@@ -22,6 +22,9 @@ import { CURRENT_MANUAL, MANUALS, type Manual } from './manuals.js';
 /** The site wraps longer lines. The dispatcher's service is exempt, because it is a file of the repository. */
 const COLUMNS_MAX = 85;
 
+/** The checks that `tsc --init` turns on beside `strict`. */
+const NEW_PROJECT = ['--noUncheckedIndexedAccess', '--exactOptionalPropertyTypes', '--verbatimModuleSyntax'];
+
 const filesOf = (manual: Manual): { name: string; code: string }[] =>
   ['getting-started.md', 'recipes/dispatcher.md', 'testing.md']
     .flatMap((page) => [...manual.read(`docs/guide/${page}`).matchAll(/^```ts\n\/\/ (\S+\.mts)\n(.*?)^```$/gms)])
@@ -46,7 +49,7 @@ async function createProject(manual: Manual): Promise<void> {
   writeFileSync(join(library, 'package.json'), JSON.stringify({ ...manifest, name: 'hexkeep-client' }));
   for (const { name, code } of files) writeFileSync(join(project, name), code);
   const options = ['--module', 'nodenext', '--lib', 'esnext', '--skipLibCheck'];
-  if (manual === CURRENT_MANUAL) options.push('--noEmit', '--rewriteRelativeImportExtensions');
+  if (manual === CURRENT_MANUAL) options.push('--noEmit', '--rewriteRelativeImportExtensions', ...NEW_PROJECT);
   expect(await compile(project, ...options, ...files.map(({ name }) => name))).toBe('');
 }
 
@@ -146,6 +149,9 @@ function testPrograms(manual: Manual): void {
       ['GET /report', '404'],
     ] as const)
       expect(await request(line), line).toEqual(response);
+    // An HTTP client repeats a request after a 503, and this one can never succeed.
+    if (manual === CURRENT_MANUAL)
+      expect(await request('POST /request?id=1&lat=48.2101&lng=16.37')).toMatch(/^400 .*with another input/);
     await expect.poll(() => client.kv.getText('invoices/1'), LONG_WAIT).toBe('950');
     const statuses = ['offered', 'driving', 'finished'].map((status) => ({ status, driver: 'ada' }));
     await expect.poll(() => ride, LONG_WAIT).toMatchObject([null, ...statuses]);

@@ -9,7 +9,7 @@ import { Cluster } from '../support/harness/cluster.js';
 import { ROOT } from '../support/harness/paths.js';
 import { LONG_WAIT } from '../support/harness/wait.js';
 import { type Block, blocksIn } from './blocks.js';
-import { MANUALS, type Manual } from './manuals.js';
+import { CURRENT_MANUAL, MANUALS, type Manual } from './manuals.js';
 
 const examplesOf = (manual: Manual): Block[] =>
   blocksIn(manual)
@@ -43,9 +43,9 @@ const TAKEN =
 
 /** The examples' certificates and passwords do not exist. */
 const FILES = `
-export function readFileSync(file: string): undefined;
+export function readFileSync(file: string): Uint8Array;
 export function readFileSync(file: string, encoding: 'utf8'): string;
-export function readFileSync(file: string, encoding?: 'utf8'): string | undefined {
+export function readFileSync(file: string, encoding?: 'utf8'): unknown {
   return encoding && file;
 }
 `;
@@ -64,6 +64,8 @@ const RUN_MS = 1_000;
 
 /** With these options, the compiler refuses what Node.js cannot run by removing the types. */
 const PLAIN_NODE = { erasableSyntaxOnly: true, verbatimModuleSyntax: true };
+/** The checks that `tsc --init` turns on beside `strict`. */
+const NEW_PROJECT = { noUncheckedIndexedAccess: true, exactOptionalPropertyTypes: true };
 
 const MAIN = `
 import { setTimeout } from 'node:timers/promises';
@@ -118,7 +120,8 @@ function testExamples(manual: Manual): void {
       symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
     write('package.json', JSON.stringify({ type: 'module' }));
     const compilerOptions = { module: 'nodenext', target: 'es2022', lib: ['esnext'], types: ['node'], strict: true };
-    write('tsconfig.json', JSON.stringify({ compilerOptions: { ...compilerOptions, ...PLAIN_NODE, outDir: 'out' } }));
+    const checks = { ...PLAIN_NODE, ...(manual === CURRENT_MANUAL && NEW_PROJECT) };
+    write('tsconfig.json', JSON.stringify({ compilerOptions: { ...compilerOptions, ...checks, outDir: 'out' } }));
     write('context.ts', CONTEXT);
     write('files.ts', FILES);
     write('main.ts', MAIN);
