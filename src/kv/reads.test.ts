@@ -9,6 +9,7 @@ import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { AbandonedRevisions } from '../mvcc/tables/abandoned-revisions.js';
 import type { CallContext } from '../rpc/handlers.js';
+import { ForwardedGets } from './forwarded-gets.js';
 import type { NodeServices } from './node-services.js';
 import { Reads } from './reads.js';
 import type { ResponseEncoder } from './responses.js';
@@ -24,6 +25,8 @@ type KeyRoutes = Readonly<Record<string, readonly number[]>>;
  * known to be complete.
  */
 function setup(revisions: readonly number[], atFirst: KeyRoutes) {
+  // Each forwarded read goes to the group's reader alone. The batches have tests of their own.
+  vi.spyOn(ForwardedGets.prototype, 'add').mockReturnValue(undefined);
   const reported = { revision: NEWEST };
   const newest = async () => reported.revision;
   const groups = revisions.map((revision, i) => {
