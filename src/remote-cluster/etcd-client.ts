@@ -23,9 +23,7 @@ export const SILENCE_MS_MAX = 10_000;
 
 /** Also accepts a command's error that has such a response as its cause. */
 export const isUnimplemented = (error: unknown): boolean =>
-  error instanceof RpcError
-    ? error.code === Code.unimplemented
-    : Error.isError(error) && isUnimplemented(error.cause);
+  error instanceof RpcError ? error.code === Code.unimplemented : Error.isError(error) && isUnimplemented(error.cause);
 
 /** Finds out which server runs at the endpoints. It needs no login. Rejects with RpcError if none responds. */
 export async function detectServer(options: ConnectionOptions, signal?: AbortSignal): Promise<'etcd' | 'hexkeep'> {
