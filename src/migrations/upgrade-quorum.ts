@@ -60,6 +60,20 @@ export async function afterQuorum(
   });
 }
 
+/**
+ * Runs `wait`, in which a member with a damaged state waits for a source. With old data it meanwhile counts towards the quorum of
+ * the others, which offer no state before they have one. Rejects like `refuseOldMembers`.
+ */
+export async function whileCountingForQuorum(
+  identity: Identity,
+  options: QuorumOptions,
+  wait: () => Promise<void>,
+): Promise<void> {
+  if (!hasOldVersion(identity)) return wait();
+  await refuseOldMembers(identity, options);
+  await whileResponding(() => identity, options, wait);
+}
+
 /** The members that a stopped member knows. */
 class Voters {
   readonly #identity: Identity;
@@ -72,8 +86,9 @@ class Voters {
   #upgraded: ReadonlySet<NodeId | undefined> = new Set();
 
   /**
-   * A change of the voters is on disk before it takes effect (M8), so the log is not needed. Until its first flush, a state
-   * has only the members of the identity file.
+   * A change of the voters is on disk before it takes effect (M8), so the log is not needed. Until its first flush, the
+   * voters of a founder are the members of its identity file. The list of a member that has joined includes learners, so
+   * without a state it knows no voters, and can only follow a member that has been raised.
    */
   constructor(identity: Identity, system: GroupState, options: QuorumOptions) {
     this.#identity = identity;
@@ -82,11 +97,11 @@ class Voters {
     table.load(system);
     const peers = new Map(identity.members.map(({ memberId, peerUrls }) => [memberId, peerUrls.map(addressOf)]));
     const stored = getConf(system);
-    const conf = stored.voters.length > 0 ? stored : firstConf([...peers.keys()]);
+    const conf = stored.voters.length > 0 ? stored : firstConf(identity.joined ? [] : [...peers.keys()]);
     for (const [id, { peerURLs }] of table.members) if (peerURLs.length > 0) peers.set(id, peerURLs.map(addressOf));
     for (const id of [identity.memberId, ...table.removed]) peers.delete(id);
     this.#peers = peers;
-    this.#isQuorum = (has) => isQuorum(conf, has);
+    this.#isQuorum = (has) => conf.voters.length > 0 && isQuorum(conf, has);
     this.#isCommitted = table.clusterVersion >= OLDEST_CLUSTER_VERSION;
   }
 

@@ -13,7 +13,10 @@ export type LocatedAnswer = MemberAnswer & { readonly address?: string };
 
 /** `clusterVersion` is 0 if the members report none. `addresses` are those at which they have responded. */
 export function oldClusterError(clusterVersion: number, addresses: readonly string[] = []): ConfigError {
-  const where = addresses.length > 0 ? `Such a member runs at ${addresses.join(' and at ')}. ` : '';
+  const where =
+    addresses.length > 0
+      ? `Such a member runs at ${addresses.join(' and at ')}. If it has been removed from the cluster, stop it. `
+      : '';
   const found = clusterVersion > 0 ? `version ${clusterVersion}` : 'an older version';
   return new ConfigError(
     `this release needs cluster version ${OLDEST_CLUSTER_VERSION}, but the running members are at ${found}: they have a release before 0.6.0, or their upgrade to 0.6.0 is not finished. No data was changed. ${where}${UPGRADE_ROUTES}`,

@@ -23,7 +23,7 @@ import { limits } from '../../limits.js';
 import { removeBlockPages } from '../../migrations/block-pages.js';
 import { migrateLog } from '../../migrations/level-log.js';
 import { recordSegments } from '../../migrations/old-identity.js';
-import { refuseOldMembers } from '../../migrations/upgrade-quorum.js';
+import { refuseOldMembers, whileCountingForQuorum } from '../../migrations/upgrade-quorum.js';
 import { isFull } from '../../runtime/io-errors.js';
 import { DAMAGED_FOLDER, REPAIR_FOLDER, type Runtime, STAMP_FILE } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
@@ -155,7 +155,9 @@ export class StateRepair {
         if (log.lastIndex > 0) logs.push(log);
       }
       // Waiting for peers changes nothing, so it does not count towards the limit.
-      for (const log of logs) await this.#withSource(client, log, signal, async () => {});
+      await whileCountingForQuorum(identity, { config, runtime }, async () => {
+        for (const log of logs) await this.#withSource(client, log, signal, async () => {});
+      });
       this.#uncounted = record;
       record = { ...record, beganMs: [...this.#recent(record), clock.wallMs()] };
       await writeRepairRecord(dataDir, physical, record);

@@ -2,6 +2,7 @@
 // has the cases that need the code of an earlier release.
 
 import { expect, it, vi } from 'vitest';
+import { peerUrlOf } from '../../../jepsen-lite/sim/cluster.js';
 import { Frame, type MemberAnswerInit } from '../../../proto/gen/peer.js';
 import type { EncryptionConfig, NodeConfig } from '../../../src/config.js';
 import { dataIn, readIdentity, writeIdentity } from '../../../src/data-directory/member-identity.js';
@@ -88,7 +89,10 @@ it('a waiting member exits when an old one returns, and names its address', asyn
   scene.launch(THIS_RELEASE, 'n1');
   await scene.cluster.world.advance(5_000);
   await runOldMember(scene, 'n3');
-  expect([await scene.exit(), await scene.format('n1')]).toEqual([expect.stringContaining('runs at n3:2380. '), OLD]);
+  expect([await scene.exit(), await scene.format('n1')]).toEqual([
+    expect.stringMatching(/runs at n3:2380\. If .* removed/),
+    OLD,
+  ]);
 });
 
 it('a member that keeps exiting does not complete the quorum of one that cannot reach the old member', async () => {
@@ -138,6 +142,50 @@ it('a damaged state is not repaired from old members', async () => {
   returned.resolve();
   await cluster.world.advance(5_000);
   expect([cluster.failures.at(-1), await scene.format('n1')]).toEqual([expect.stringMatching(ROUTES), OLD]);
+});
+
+it('a member with a damaged state counts towards the quorum, and is repaired from the member that it lets raise', async () => {
+  const scene = await stopped(3);
+  const damage = new CorruptionError('/n2/member/state/000001.ldb', 0, 'a checksum does not match', DAMAGE_REMEDY);
+  vi.spyOn(scene.cluster.machine('n2').disk, 'openStore').mockRejectedValueOnce(damage);
+  scene.cluster.sick.add('n2');
+  await scene.start(THIS_RELEASE, 'n1', 'n2');
+  await scene.expectWrites('n1', 'n2');
+});
+
+it('a learner that has received no state finds no quorum itself, and follows the voters', async () => {
+  const scene = new UpgradeScene(2);
+  const { cluster } = scene;
+  await scene.start(THIS_RELEASE, 'n1', 'n2');
+  await scene.write();
+  await cluster.world.advance(10_000);
+  const memberId = (await scene.wait(scene.client.cluster.add([peerUrlOf('n3')], { learner: true })))?.ID ?? 0n;
+  await cluster.world.advance(1_000);
+  await scene.stop('n1', 'n2');
+  for (const name of cluster.names)
+    await scene.wait(writeOldDirectory(`/${name}`, cluster.machine(name).runtime(), OLD));
+  cluster.addNode('n3', memberId);
+  const founder = await identityOf(scene, 'n1');
+  const members = [...founder.members, { memberId, peerUrls: [peerUrlOf('n3')] }];
+  const lineage = founder.lineage && { ...founder.lineage, directories: new Map([[memberId, 2n]]) };
+  const joiner = { ...founder, name: 'n3', memberId, members, peerAddresses: ['n1:2380', 'n2:2380'], lineage };
+  await scene.wait(writeIdentity({ dataDir: '/n3' }, cluster.machine('n3').runtime(), { ...joiner, joined: true }));
+  scene.launch(THIS_RELEASE, 'n2', 'n3');
+  await cluster.world.advance(10_000);
+  expect([await scene.format('n2'), await scene.format('n3'), cluster.failures]).toEqual([OLD, OLD, []]);
+  await scene.start(THIS_RELEASE, ...cluster.names);
+  await scene.expectWrites('n1', 'n2');
+});
+
+it('a member that has lost its data does not serve with one that it has let raise', async () => {
+  const scene = await stopped(3);
+  const { cluster } = scene;
+  cluster.detachVolume('n2');
+  scene.launch(THIS_RELEASE, 'n1', 'n2');
+  await cluster.world.advance(20_000);
+  expect([cluster.isReady('n1'), cluster.isReady('n2')]).toEqual([false, false]);
+  await scene.start(THIS_RELEASE, 'n1', 'n3');
+  await scene.expectWrites('n1', 'n3');
 });
 
 const withKeys = (...fills: number[]): EncryptionConfig => ({
