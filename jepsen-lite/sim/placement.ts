@@ -13,7 +13,7 @@ import { Placement } from '../../src/placement/placement.js';
 import { isSettled } from '../../src/placement/replicas/planner.js';
 import type { PlacedGroup } from '../../src/placement/replicas/reconfigurer.js';
 import type { MovableGroup } from '../../src/placement/replicas/replica-lifecycle.js';
-import { changeConf, encodeConfChange, membersOf, NO_CONF } from '../../src/raft/conf-change.js';
+import { changeConf, encodeConfChange, isJoint, membersOf, NO_CONF } from '../../src/raft/conf-change.js';
 import type { ConfState, NodeId } from '../../src/raft/raft-types.js';
 import { openStateStore } from '../../src/storage/shared-state.js';
 import type { GroupState } from '../../src/storage/storage-types.js';
@@ -29,6 +29,7 @@ const PARTITIONS = 6;
 const FACTOR_MAX = 3;
 const FOUNDERS_MAX = 5;
 const MEMBERS_MAX = 8;
+const SYSTEM_VOTERS = 5;
 const ROUNDS = 60;
 const ROUNDS_PER_DISTURBANCE = 4;
 /** Probability per round that a member is lost permanently, if one can be spared. */
@@ -57,6 +58,17 @@ interface FakeGroup {
 }
 
 const url = (id: NodeId): string => `http://n${id}:2380`;
+
+/** Every member has a replica of the system group, but only a limited number of them vote. */
+function unsettledSystem(conf: ConfState, members: readonly NodeId[]): string[] {
+  const copies = membersOf(conf);
+  const isRight =
+    !isJoint(conf) &&
+    conf.voters.length === Math.min(members.length, SYSTEM_VOTERS) &&
+    copies.size === members.length &&
+    members.every((member) => copies.has(member));
+  return isRight ? [] : [`the system group: ${conf.voters} | ${conf.learners}, members ${members}`];
+}
 
 class PlacementWorld {
   readonly #world: SimWorld;
@@ -150,6 +162,7 @@ class PlacementWorld {
         // As in a cluster with a fixed number of partitions: no partition assigns its own revisions, and no routing
         // change is pending.
         routing: { numbersItself: false, table: { pending: false } },
+        alarms: [],
         appliedIndex: 1,
         get members() {
           return memberTable.members;
@@ -192,9 +205,10 @@ class PlacementWorld {
       },
       setLeaderHandler: () => {},
       status: () => {
-        const progress = [...membersOf(group.conf)].map(
-          (id) => [id, { match: group.caught.has(id) ? 10 : 0, recentlyActive: this.#isUp(id) }] as const,
-        );
+        const progress = [...membersOf(group.conf)].map((id) => {
+          const position = group.caught.has(id) ? { match: 10, state: 'replicate' } : { match: 0, state: 'probe' };
+          return [id, { ...position, recentlyActive: this.#isUp(id) }] as const;
+        });
         return { conf: group.conf, term: group.term, commit: 10, progress: new Map(progress) };
       },
       changeConf: (changes: Parameters<PlacedGroup['changeConf']>[0]) => {
@@ -340,14 +354,15 @@ class PlacementWorld {
     const factor = Math.min(this.#factor, members.length);
     const loads = new Map(members.map((id) => [id, 0]));
     const wrong = this.groups.flatMap(({ id, conf, stored }) => {
-      const voters = id === 0 ? members : (this.#placement.voters.get(id) ?? []);
-      if (id > 0) for (const voter of voters) loads.set(voter, (loads.get(voter) ?? 0) + 1);
+      if (id === 0) return unsettledSystem(conf, members);
+      const voters = this.#placement.voters.get(id) ?? [];
+      for (const voter of voters) loads.set(voter, (loads.get(voter) ?? 0) + 1);
       const copies = membersOf(conf);
       const right =
         isSettled(conf, voters) &&
-        (id === 0 || voters.length === factor) &&
+        voters.length === factor &&
         copies.size === voters.length &&
-        (id === 0 || members.every((member) => stored.has(member) === copies.has(member)));
+        members.every((member) => stored.has(member) === copies.has(member));
       return right ? [] : [`group ${id}: ${conf.voters} | ${conf.learners}, stored ${[...stored]}, wanted ${voters}`];
     });
     if (this.table.leaving.size > 0) wrong.push(`${[...this.table.leaving]} are still leaving`);

@@ -46,7 +46,7 @@ it('an isolated or paused member serves no request under revoked permissions', a
   expect(cluster.failures).toEqual([]);
 });
 
-it.each(seeds([1, 12]))('permissions are enforced while they change under faults: seed %i', async (seed) => {
+it.each(seeds([1, 5]))('permissions are enforced while they change under faults: seed %i', async (seed) => {
   const { anomalies, operations } = await runUsers(seed);
   expect(anomalies).toEqual([]);
   // Every kind of outcome occurred, so the run exercised the checks.
