@@ -52,7 +52,7 @@ export const transactionLimits = {
    * of further batches until it responds, so that it does not delay other transactions.
    */
   txnPrepareTimeoutMsMin: local(500, [20, 200], 'rejects'),
-  /** The maximum prepare timeout. The timeout doubles each time an excluded partition turns out to be merely slow. */
+  /** The maximum prepare timeout. The timeout grows each time an excluded partition turns out to be merely slow. */
   txnPrepareTimeoutMs: fixed(3_000, TIMEOUT),
   /** Staging final changes has a timeout like that of a prepare, and this much longer for each MiB. */
   txnStageMsPerMiB: fixed(250, TIMEOUT),

@@ -56,8 +56,14 @@ class RoundTimeouts {
     const beganMs = this.#clock.monotonicMs();
     const results: (T | undefined)[] = await Promise.all(groups.map((group) => request(group, waitMs)));
     const succeeded = results.every((result) => result !== undefined);
-    const nextMs = succeeded ? PREPARE_TIMEOUT_FACTOR * (this.#clock.monotonicMs() - beganMs) : 2 * waitMs;
-    for (const { id } of groups) this.#timeoutsMs.set(id, Math.min(nextMs, limits.txnPrepareTimeoutMs));
+    const measuredMs = PREPARE_TIMEOUT_FACTOR * (this.#clock.monotonicMs() - beganMs);
+    const commonMs = succeeded ? measuredMs : 2 * waitMs;
+    for (const [i, { id }] of groups.entries()) {
+      // A partition that has missed the timeout gets no less than one that has just met it. Between distant members,
+      // doubling alone would waste a second attempt and its abort.
+      const nextMs = results[i] === undefined ? Math.max(commonMs, measuredMs) : commonMs;
+      this.#timeoutsMs.set(id, Math.min(nextMs, limits.txnPrepareTimeoutMs));
+    }
     return succeeded ? (results as T[]) : undefined;
   }
 }

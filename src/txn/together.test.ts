@@ -5,9 +5,11 @@ import { CompareResult, CompareTarget } from '../../proto/gen/rpc.js';
 import { TxnDecision } from '../../proto/gen/txn.js';
 import { TxnCluster } from '../../test/support/fakes/txn-cluster.js';
 import { limits } from '../limits.js';
+import { PeerMethod } from '../multiraft/group-handle.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { decodeCommand, decodeLeaseLives, encodeLeaseLives } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
+import { sleep } from '../runtime/sleep.js';
 
 let cluster: TxnCluster;
 const start = async (): Promise<TxnCluster> => {
@@ -121,6 +123,24 @@ describe('a cross-partition transaction', () => {
       expect(txn.value?.response.succeeded).toBe(true);
     }
     expect(prepared()).toBe(2);
+  });
+
+  it('needs only one more attempt if a prepare takes over twice the first timeout, as between distant members', async () => {
+    const { scheduler, groups } = await start();
+    const { timers } = scheduler.host().runtime;
+    const slowMs = 3 * limits.txnPrepareTimeoutMsMin;
+    const distant = groups[1]!;
+    const callLeader = distant.callLeader.bind(distant);
+    let attempts = 0;
+    vi.spyOn(distant, 'callLeader').mockImplementation(async (method, ...rest) => {
+      if (method !== PeerMethod.txnPrepare) return callLeader(method, ...rest);
+      attempts++;
+      const [response] = await Promise.all([callLeader(method, ...rest), sleep(timers, slowMs)]);
+      return response;
+    });
+    const txn = cluster.put(['a', 'b'], 'x');
+    await scheduler.advance(limits.txnPrepareTimeoutMsMin + slowMs + 10);
+    expect([attempts, txn.value?.response.succeeded]).toEqual([2, true]);
   });
 
   it('does not affect the rest of its batch when it is rejected', async () => {
