@@ -142,8 +142,13 @@ it('a read that lacks nothing asks no leader, and one that does spares the parti
   await wait(kv.put('user.0', 'y'));
   await world.advance(500);
   expect(await roundsOf(list)).toBe(0);
-  const { ID } = await wait(client.call(RPCS['Lease.leaseGrant'], { TTL: 60 }, 'write'));
-  await wait(client.call(RPCS['KV.put'], { key: Buffer.from('leased'), lease: ID }, 'write'));
+  // A revocation counts as a write to the lease's home too, so this lease lives in the partition of its key.
+  const { router } = cluster.node('n1')!.services;
+  const leased = Buffer.from('leased');
+  let ID = 1n;
+  while (router.forLease(ID) !== router.forKey(leased)) ID++;
+  await wait(client.call(RPCS['Lease.leaseGrant'], { ID, TTL: 60 }, 'write'));
+  await wait(client.call(RPCS['KV.put'], { key: leased, lease: ID }, 'write'));
   await wait(client.call(RPCS['Lease.leaseRevoke'], { ID }, 'write'));
   expect(await roundsOf(() => wait(Promise.all(KEYS.map((key) => kv.get(key, SERIALIZABLE)))))).toBe(0);
   cluster.closeClients();
