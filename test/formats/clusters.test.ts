@@ -131,11 +131,14 @@ describe.each(['cluster-0.1.0', 'cluster-0.5.0'])('%s', (name) => {
     const backup = ['--backup-target=backup', '--backup-retention=0s', '--backup-full-interval=876000h'];
     using client = connect(THIS_RELEASE, await fixture.start(THIS_RELEASE, MEMBERS, [...flags, ...backup]), username);
     await disarm(client);
-    const { revision } = await client.kv.put('new', 'new');
+    // A writer's second round ends the leases that the earlier backup still has, and the writer may change once after the start.
+    for (const round of ['first', 'second', 'third']) {
+      const { revision } = await client.kv.put('new', round);
+      const hasRevision = async (): Promise<boolean> =>
+        (await fixture.kvctl(THIS_RELEASE, 'backup', 'list', 'backup')).includes(`(revision ${revision})`);
+      await until(`the backup's ${round} round`, hasRevision);
+    }
     const contents = await contentsOf(THIS_RELEASE, client);
-    const hasRevision = async (): Promise<boolean> =>
-      (await fixture.kvctl(THIS_RELEASE, 'backup', 'list', 'backup')).includes(`(revision ${revision})`);
-    await until('the backup', hasRevision);
     await fixture.kill();
     expect(snapshots()).toEqual(earlierSnapshots);
     await fixture.restore(THIS_RELEASE, 'restored', 'backup', 'restore', 'backup');
