@@ -1,7 +1,7 @@
 // The cells of a service that have waiting calls, recent failures or dead letters.
 
-import { type FailureKind, isUnhealthy } from '../../src/client/recipes/service/report.js';
-import type { CellStatus, ServiceStatus } from '../../src/client/recipes/service/status.js';
+import { type FailureKind, isUnhealthy } from '../../src/client/recipes/service/status/report.js';
+import type { CellStatus, ServiceStatus } from '../../src/client/recipes/service/status/status.js';
 import { type Child, h } from '../components/dom.js';
 import { table } from '../components/table.js';
 import { badge, card, footnote, keyText, note, quiet, storedText } from '../components/widgets.js';

@@ -12,13 +12,13 @@ import {
 import { DATA } from '../../src/client/recipes/queue/stored.js';
 import { RECORDS } from '../../src/client/recipes/saga/progress.js';
 import { readSagas, type SagaSummary } from '../../src/client/recipes/saga/status.js';
-import { faultsOf, STALLED_MS } from '../../src/client/recipes/service/report.js';
+import { faultsOf, STALLED_MS } from '../../src/client/recipes/service/status/report.js';
 import {
   type InspectedGroup,
   inspectGroup,
   type ServiceStatus,
   unhealthyCells,
-} from '../../src/client/recipes/service/status.js';
+} from '../../src/client/recipes/service/status/status.js';
 import { imbalanceOf } from '../../src/client/recipes/status/balance.js';
 import { AGE_MS_WARNING, IMBALANCE_WARNING, LAG_MS_WARNING } from '../../src/client/recipes/status/findings.js';
 import type { Recipe } from '../../src/client/recipes/status/search.js';

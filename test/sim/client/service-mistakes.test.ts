@@ -2,7 +2,7 @@
 
 import { afterEach, expect, it, vi } from 'vitest';
 import { type Keys, typed } from '../../../src/client/index.js';
-import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/sends/records.js';
+import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/stored/sends.js';
 import { inScene } from './recipe-scene.js';
 
 afterEach(() => void vi.restoreAllMocks());

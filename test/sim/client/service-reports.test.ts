@@ -3,10 +3,10 @@
 import { expect, it } from 'vitest';
 import { prefixRange } from '../../../src/client/index.js';
 import { Layout } from '../../../src/client/recipes/ownership/layout.js';
-import { crashError } from '../../../src/client/recipes/service/protocol.js';
-import { healthOf, NO_CALLS } from '../../../src/client/recipes/service/report.js';
-import { REPORT_CELLS_MAX } from '../../../src/client/recipes/service/reporter.js';
-import { inspectGroup, PROBED_CELLS_MAX } from '../../../src/client/recipes/service/status.js';
+import { crashError } from '../../../src/client/recipes/service/stored/results.js';
+import { healthOf, NO_CALLS } from '../../../src/client/recipes/service/status/report.js';
+import { REPORT_CELLS_MAX } from '../../../src/client/recipes/service/worker/reporter.js';
+import { inspectGroup, PROBED_CELLS_MAX } from '../../../src/client/recipes/service/status/status.js';
 import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import type { Reader } from '../../../src/client/recipes/shared/reader.js';
 import { diagnoseRecipes } from '../../../src/client/recipes/status/findings.js';

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { type Client, Code, type FinishedCall, type Keys, typed } from '../../../src/client/index.js';
-import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/sends/records.js';
+import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/stored/sends.js';
 import { inScene } from './recipe-scene.js';
 
 const IDLE_MS = 120_000;

@@ -8,7 +8,7 @@ import { LimitsService } from '../../../proto/gen/hexkeep.js';
 import { AlarmAction, AlarmType, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import { type Client, type Keys, typed } from '../../../src/client/index.js';
-import { SEND_ATTEMPTS_MAX, type SendRecord } from '../../../src/client/recipes/service/sends/records.js';
+import { SEND_ATTEMPTS_MAX, type SendRecord } from '../../../src/client/recipes/service/stored/sends.js';
 import { promote, withStandby } from '../backup/two-sites.js';
 import { inScene, type Scene } from './recipe-scene.js';
 

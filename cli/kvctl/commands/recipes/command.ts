@@ -3,7 +3,7 @@
 import type { Connection } from '../../../../src/client/connection/connection.js';
 import { type Client, RpcError } from '../../../../src/client/index.js';
 import { Layout } from '../../../../src/client/recipes/ownership/layout.js';
-import { type InspectedGroup, inspectGroup, PROBED_CELLS_MAX } from '../../../../src/client/recipes/service/status.js';
+import { type InspectedGroup, inspectGroup, PROBED_CELLS_MAX } from '../../../../src/client/recipes/service/status/status.js';
 import { readerOf } from '../../../../src/client/recipes/shared/connection-reader.js';
 import { errors } from '../../../../src/errors.js';
 import { escapeControlCharacters } from '../../../../src/terminal-text.js';

@@ -1,12 +1,12 @@
 // The metrics of `recipe export`. A figure that is unknown has no series.
 
 import type { GroupStatus, ResourceState, WorkerState } from '../../../../src/client/index.js';
-import { faultsOf, isUnhealthy } from '../../../../src/client/recipes/service/report.js';
+import { faultsOf, isUnhealthy } from '../../../../src/client/recipes/service/status/report.js';
 import {
   type CellStatus,
   cellsWithDeadLetters,
   type ServiceStatus,
-} from '../../../../src/client/recipes/service/status.js';
+} from '../../../../src/client/recipes/service/status/status.js';
 import { imbalanceOf } from '../../../../src/client/recipes/status/balance.js';
 import type { LabelName } from '../../../../src/observability/metrics/labels.js';
 import type { Series, Sources } from '../../../../src/observability/sources.js';

@@ -1,13 +1,13 @@
 // The columns of each kind of recipe, for its own status command and for `recipe list`.
 
 import type { GroupStatus, OutboxStatus, QueueStatus, SagaSummary } from '../../../../src/client/index.js';
-import { type CallFigures, FAILURE_KINDS } from '../../../../src/client/recipes/service/report.js';
+import { type CallFigures, FAILURE_KINDS } from '../../../../src/client/recipes/service/status/report.js';
 import {
   type CellStatus,
   type InspectedGroup,
   unhealthyCells,
   unreadCells,
-} from '../../../../src/client/recipes/service/status.js';
+} from '../../../../src/client/recipes/service/status/status.js';
 import { imbalanceOf } from '../../../../src/client/recipes/status/balance.js';
 import type { ReportRecord, ReportValue } from '../../output/report.js';
 

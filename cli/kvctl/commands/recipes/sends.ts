@@ -2,8 +2,8 @@
 
 import type { SendStatus, Service } from '../../../../src/client/index.js';
 import { Layout } from '../../../../src/client/recipes/ownership/layout.js';
-import { readInPortions } from '../../../../src/client/recipes/service/probe.js';
-import { SEND_ATTEMPTS_MAX } from '../../../../src/client/recipes/service/sends/records.js';
+import { readInPortions } from '../../../../src/client/recipes/service/status/probe.js';
+import { SEND_ATTEMPTS_MAX } from '../../../../src/client/recipes/service/stored/sends.js';
 import { readerOf } from '../../../../src/client/recipes/shared/connection-reader.js';
 import { folder } from '../../../../src/client/recipes/shared/reader.js';
 import { refuse } from '../../exit.js';

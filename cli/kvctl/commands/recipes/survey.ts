@@ -8,7 +8,7 @@ import {
   type QueueStatus,
   type SagaSummary,
 } from '../../../../src/client/index.js';
-import type { InspectedGroup } from '../../../../src/client/recipes/service/status.js';
+import type { InspectedGroup } from '../../../../src/client/recipes/service/status/status.js';
 import { readerOf } from '../../../../src/client/recipes/shared/connection-reader.js';
 import { findRecipes, type Recipe } from '../../../../src/client/recipes/status/search.js';
 import type { Run } from '../../syntax/command-spec.js';

@@ -5,7 +5,7 @@ import type { AttemptCollection } from '../../collection/attempt.js';
 import { type ReplaceOptions, type Schema, schemaKind } from '../../collection/codec.js';
 import type { StmAttempt } from '../../stm/stm.js';
 import type { CellView } from './reads/view.js';
-import type { CellCollection } from './state.js';
+import type { CellCollection } from './method/state.js';
 
 export type Schemas = Readonly<Record<string, Schema>>;
 export type Output<S extends Schema> = NonNullable<S['~standard']['types']>['output'];

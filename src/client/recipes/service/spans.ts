@@ -5,9 +5,9 @@ import type { CallMetadata } from '../../base/environment.js';
 import { contextOf, type TraceFields } from '../../connection/trace-parent.js';
 import { inSpan, SpanKind } from '../../connection/tracing.js';
 import type { GroupAccess } from '../ownership/context.js';
-import type { Call } from './call.js';
-import { isOfOtherInput } from './input-hash.js';
-import { decodeResult, type Request, withFields } from './protocol.js';
+import type { Call } from './cell/call.js';
+import { isOfOtherInput } from './stored/input-hash.js';
+import { decodeResult, type Request, withFields } from './stored/results.js';
 
 type Traced = Pick<GroupAccess, 'connection' | 'layout'>;
 

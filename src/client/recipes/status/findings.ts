@@ -7,7 +7,7 @@ import { type OutboxStatus, readOutbox } from '../outbox/status.js';
 import { Layout } from '../ownership/layout.js';
 import { type QueueStatus, readQueue } from '../queue/status.js';
 import { readSagas, type SagaSummary } from '../saga/status.js';
-import { faultsOf } from '../service/report.js';
+import { faultsOf } from '../service/status/report.js';
 import {
   type CellStatus,
   cellsWithDeadLetters,
@@ -15,7 +15,7 @@ import {
   inspectGroup,
   type ServiceStatus,
   unhealthyCells,
-} from '../service/status.js';
+} from '../service/status/status.js';
 import type { Reader } from '../shared/reader.js';
 import { imbalanceOf } from './balance.js';
 import type { Found, Recipe } from './search.js';

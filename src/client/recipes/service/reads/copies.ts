@@ -5,8 +5,8 @@ import { whenAborted } from '../../../base/cancellation.js';
 import type { ClientTimer } from '../../../base/environment.js';
 import { NearCache } from '../../../watch/near-cache.js';
 import type { GroupAccess } from '../../ownership/context.js';
-import { Memory } from '../memory.js';
-import type { CellKeys } from '../protocol.js';
+import { Memory } from './memory.js';
+import type { CellKeys } from '../stored/results.js';
 
 /** A copy is closed when it has not been used for one or two such periods. No query may wait for longer than one. */
 const UNUSED_MS = 120_000;

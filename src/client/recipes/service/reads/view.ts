@@ -6,9 +6,9 @@ import { type Codec, onErrorOf, valuesOf } from '../../../collection/codec.js';
 import { type Decoded, type InvalidValueError, unwrap } from '../../../collection/decoded.js';
 import { internalsOf } from '../../../stm/internals.js';
 import type { MisuseDetector } from '../../../stm/misuse.js';
-import { assume, writtenNames } from '../../../stm/services/cached-reads.js';
+import { assume, writtenNames } from '../method/cached-reads.js';
 import type { StmAttempt } from '../../../stm/stm.js';
-import type { Memory } from '../memory.js';
+import type { Memory } from './memory.js';
 
 /** The reading half of `CellCollection`. It sends no request, and no commit depends on what it returns. */
 export class CellView<T> {

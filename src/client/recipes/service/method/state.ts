@@ -1,0 +1,189 @@
+// A collection of a cell's state, as one call sees it: memory, overlaid with the writes of the attempt.
+
+import { serviceErrors } from '../../../../errors/service.js';
+import { refuseOptions, trailingOptions } from '../../../base/arguments.js';
+import { nameOf, prefixEnd } from '../../../base/bytes.js';
+import { PendingPuts } from '../../../collection/attempt-puts.js';
+import { type Codec, onErrorOf, type ReplaceOptions, replaceOptions, valuesOf } from '../../../collection/codec.js';
+import { type Decoded, type InvalidValueError, unwrap } from '../../../collection/decoded.js';
+import { when } from '../../../kv/txn.js';
+import { internalsOf } from '../../../stm/internals.js';
+import { assume, writtenNames } from './cached-reads.js';
+import type { StmAttempt } from '../../../stm/stm.js';
+import type { Memory, Table } from '../reads/memory.js';
+import { type StateUse, stateUseOf } from './state-use.js';
+
+const STATE_VALUES_MAX = 10_000;
+const STATE_MIB_MAX = 16;
+/**
+ * A call's commit compares so many of the keys that it has looked up or iterated over one by one, and beyond that each
+ * collection as a whole. Single comparisons are cheaper in a large collection, and do not conflict with writes of other keys.
+ */
+const COMPARED_LOOKUPS_MAX = 64;
+const COMPARED_PASSES_MAX = 32;
+
+/**
+ * A collection in the owner's memory. It sends no request. Each read returns a copy, so a change needs a `put`. Use it only
+ * until the method returns.
+ */
+export class CellCollection<T, Input = T> {
+  readonly #attempt: StmAttempt;
+  readonly #memory: Memory;
+  readonly #codec: Codec<T>;
+  readonly #prefix: string;
+  readonly #table: Table;
+  readonly #use: StateUse;
+
+  /** @internal */
+  constructor(attempt: StmAttempt, memory: Memory, codec: Codec<T>) {
+    this.#attempt = attempt;
+    this.#memory = memory;
+    this.#codec = codec;
+    this.#prefix = nameOf(Buffer.from(codec.prefix));
+    this.#table = memory.table(this.#prefix);
+    this.#use = stateUseOf(attempt);
+  }
+
+  #nameOf(id: string): string {
+    return nameOf(Buffer.from(this.#codec.keyOf(id)));
+  }
+
+  #read(name: string): Uint8Array | undefined {
+    const { reads, writes } = internalsOf(this.#attempt);
+    const isNew = !reads.has(name) && writes.visible(name) === undefined;
+    const isCompared = this.#use.comparedLookups < COMPARED_LOOKUPS_MAX;
+    if (isNew && isCompared) this.#use.comparedLookups++;
+    else if (isNew) this.#compareAll();
+    return assume(this.#attempt, name, this.#table.get(name), isCompared);
+  }
+
+  /** A put keeps the lease of its key. The commit finds it out by itself only for a key that it compares singly. */
+  #leaseOptionsOf(name: string): { lease?: bigint; keepLease?: boolean } {
+    const { reads, writes } = internalsOf(this.#attempt);
+    if (reads.has(name) || writes.visible(name) !== undefined) return {};
+    const lease = this.#table.get(name)?.lease ?? 0n;
+    return lease === 0n ? { keepLease: false } : { lease };
+  }
+
+  /**
+   * Accounts for the change of one value. Throws if the call would enlarge the state beyond a limit. Other writers can exceed the
+   * limits, and a call may then still use the space that it has freed.
+   */
+  #resize(name: string, old: Uint8Array | undefined, next: Uint8Array | undefined): void {
+    const bytesOf = (value: Uint8Array | undefined): number => (value === undefined ? 0 : name.length + value.length);
+    const before = this.#use.sizeOf(this.#memory);
+    const values = before.values + Number(next !== undefined) - Number(old !== undefined);
+    const bytes = before.bytes + bytesOf(next) - bytesOf(old);
+    const initial = this.#use.initialSizeOf(this.#memory);
+    if (values > Math.max(initial.values, STATE_VALUES_MAX) || bytes > Math.max(initial.bytes, STATE_MIB_MAX * 2 ** 20))
+      throw serviceErrors.cellTooLarge(this.#memory.keys.cell, STATE_VALUES_MAX, STATE_MIB_MAX);
+    this.#use.setSize(this.#memory, { values, bytes });
+  }
+
+  /** The value whose unknown fields a put keeps. An earlier put through `inCell` gets them only at the commit. */
+  #replaced(name: string, current: Uint8Array | undefined): Uint8Array | undefined {
+    if (PendingPuts.find(this.#attempt, name) === undefined) return current;
+    this.#compareAll();
+    return this.#table.get(name)?.value;
+  }
+
+  /** Throws InvalidValueError if the stored value does not fit. */
+  get(id: string): T | undefined {
+    const name = this.#nameOf(id);
+    internalsOf(this.#attempt).misuse.onRead(name);
+    const bytes = this.#read(name);
+    return bytes && unwrap(this.#codec.decodeNow(id, bytes));
+  }
+
+  has(id: string): boolean {
+    const name = this.#nameOf(id);
+    internalsOf(this.#attempt).misuse.onRead(name);
+    return this.#read(name) !== undefined;
+  }
+
+  /**
+   * Keeps the stored fields that the schema does not know. Throws InvalidValueError if the value does not fit or those fields cannot
+   * be kept, and RESOURCE_EXHAUSTED if it would make the cell's state too large.
+   */
+  put(id: string, value: Input, options?: ReplaceOptions): void;
+  put(id: string, value: Input, ...rest: unknown[]): void {
+    const { replace } = trailingOptions<ReplaceOptions>(rest, replaceOptions);
+    const name = this.#nameOf(id);
+    const old = this.#read(name);
+    const bytes = this.#codec.encodeNow(id, value, replace === true ? undefined : this.#replaced(name, old));
+    this.#resize(name, old, bytes);
+    this.#attempt.put(this.#codec.keyOf(id), bytes, this.#leaseOptionsOf(name));
+  }
+
+  /** Returns whether the value existed. */
+  delete(id: string): boolean {
+    const name = this.#nameOf(id);
+    const old = this.#read(name);
+    if (old === undefined) {
+      // Another task may have deleted the value since this one read it.
+      internalsOf(this.#attempt).misuse.onWrite(name);
+      return false;
+    }
+    this.#resize(name, old, undefined);
+    this.#attempt.delete(this.#codec.keyOf(id));
+    // The comparison of a whole collection sees only the keys that exist.
+    this.#attempt.put(this.#codec.prefix, '', { keepLease: false });
+    return true;
+  }
+
+  /** The number of values, including invalid ones. */
+  get size(): number {
+    return [...this.#all()].length;
+  }
+
+  /**
+   * Iterates over pairs of an ID and its value, the oldest first. Those of one commit come in any order, and a value that one
+   * call deletes and puts again keeps its place. Throws InvalidValueError when it reaches a value that does not fit, unless
+   * `onError` takes the error.
+   */
+  entries(options?: { readonly onError?: (error: InvalidValueError) => void }): IterableIterator<[string, T]>;
+  entries(...rest: unknown[]): IterableIterator<[string, T]> {
+    return this.#codec.entries(this.#decoded(), onErrorOf(rest));
+  }
+
+  /** Like `entries`, without the IDs. */
+  values(options?: { readonly onError?: (error: InvalidValueError) => void }): IterableIterator<T>;
+  values(...rest: unknown[]): IterableIterator<T> {
+    return valuesOf(this.#codec.entries(this.#decoded(), onErrorOf(rest)));
+  }
+
+  *#decoded(): Generator<[string, Decoded<T>]> {
+    for (const [name, bytes] of this.#all()) {
+      const id = this.#codec.idOf(Buffer.from(name, 'latin1'));
+      internalsOf(this.#attempt).misuse.onPass(name);
+      yield [id, this.#codec.decodeNow(id, bytes)];
+    }
+  }
+
+  *#all(): Generator<[string, Uint8Array]> {
+    const attempt = this.#attempt;
+    for (const [name, kv] of this.#table) {
+      const isCompared = this.#use.passedKeys < COMPARED_PASSES_MAX;
+      if (!isCompared) this.#compareAll();
+      const bytes = assume(attempt, name, kv, isCompared);
+      if (bytes === undefined) continue;
+      this.#use.passedKeys++;
+      yield [name, bytes];
+    }
+    this.#compareAll();
+    for (const name of writtenNames(attempt)) {
+      if (!name.startsWith(this.#prefix) || name === this.#prefix || this.#table.has(name)) continue;
+      const bytes = assume(attempt, name, undefined);
+      if (bytes !== undefined) yield [name, bytes];
+    }
+  }
+
+  #compareAll(): void {
+    const { prefix } = this.#codec;
+    internalsOf(this.#attempt).reads.expect(prefix, () =>
+      when.all(when.modRevision(prefix, '<', this.#memory.revision + 1), prefixEnd(prefix)),
+    );
+  }
+}
+
+refuseOptions(CellCollection.prototype, ['get', 'has', 'delete']);

@@ -1,0 +1,89 @@
+// The stored form of sends and timers, and what a failure makes of it. A timer is a send with a name and a due time.
+
+import { serviceErrors } from '../../../../errors/service.js';
+import { errors, isQuotaFull } from '../../../../errors.js';
+import { keySegment } from '../../../base/arguments.js';
+import { messageOf } from '../../../base/callbacks.js';
+import { type ClientEnvironment, wallMs } from '../../../base/environment.js';
+import { storable } from '../../../base/storable.js';
+import { backoffMs } from '../../../base/timing.js';
+import type { TraceFields } from '../../../connection/trace-parent.js';
+import { splitName } from './keys.js';
+import { objectOf } from './results.js';
+
+/** With these delays, the last attempt comes 8 to 17 minutes after the first, which outlasts a rolling deploy. */
+export const SEND_ATTEMPTS_MAX = 12;
+const RETRY_MS_MIN = 1_000;
+const RETRY_MS_MAX = 256_000;
+const ERROR_CHARS_MAX = 300;
+/** A record must still fit in a request, by default of 1.5 MiB, when a failure has enlarged it. */
+const SEND_MIB_MAX = 1;
+
+export type SendKind = 'send' | 'timer';
+
+/** The value of a send, a retry, a timer or a dead letter. */
+export interface SendRecord extends TraceFields {
+  readonly input?: unknown;
+  /** Only a timer has it. The method of a send is part of its key. */
+  readonly method?: string | undefined;
+  /** Orders the timers and retries that have one due time and one revision. */
+  readonly order?: number | undefined;
+  /** The program has chosen the ID of the send, so it stores a result like a call. See input-hash.ts. */
+  readonly inputHash?: string | undefined;
+  /** A timer or a retry does not run before this time, in milliseconds since 1970. */
+  readonly dueMs?: number | undefined;
+  /** The number of failed attempts, and the error of the last one. */
+  readonly failures?: number | undefined;
+  readonly error?: string | undefined;
+  /** The first failure sets it, because failures move the record. It sorts dead letters in the order in which they were made. */
+  readonly made?: string | undefined;
+  /** The start of a stored value that is no record. Such a send never runs. */
+  readonly malformed?: string | undefined;
+}
+
+/** Throws TypeError if JSON cannot hold the input, and RESOURCE_EXHAUSTED if it is too large. */
+export function encodeNewSend(record: SendRecord): Uint8Array {
+  const value = encodeSend({ ...record, input: storable('input', record.input) });
+  if (value.length > SEND_MIB_MAX * 2 ** 20) throw serviceErrors.sendTooLarge(SEND_MIB_MAX);
+  return value;
+}
+
+/** For a record whose input has been checked, or comes from the store. */
+export const encodeSend = (record: SendRecord): Uint8Array => Buffer.from(JSON.stringify(record));
+
+const isOptionalNumber = (value: unknown): boolean => value === undefined || Number.isFinite(value);
+
+/** Any value is accepted. */
+export function decodeSend(kind: SendKind, value: Uint8Array): SendRecord {
+  const record = objectOf<SendRecord>(value);
+  const isValid =
+    record !== undefined &&
+    isOptionalNumber(record.order) &&
+    isOptionalNumber(record.dueMs) &&
+    isOptionalNumber(record.failures) &&
+    (kind === 'send' || record.malformed !== undefined || keySegment.accepts(record.method));
+  return isValid ? record : { malformed: Buffer.from(value.subarray(0, ERROR_CHARS_MAX)).toString() };
+}
+
+/** Parses the part of a waiting send's key after its cell: `STAMP/METHOD[/ID]`. Without a chosen ID, the stamp is the ID. */
+export function parseSendKey(rest: string): { stamp: string; method: string; id: string } {
+  const [stamp, name] = splitName(rest);
+  const [method, id] = splitName(name);
+  return { stamp, method, id: id || stamp };
+}
+
+/** The record of a send or a timer whose attempt has failed with `error`. That of a dead letter has no `dueMs`. */
+export function afterFailure(
+  environment: ClientEnvironment,
+  record: SendRecord,
+  error: unknown,
+  mayRetry: boolean,
+): SendRecord {
+  // A full store is not the fault of the send, which keeps its last attempt until there is space again.
+  const isFull = isQuotaFull(error) || errors.noSpace.is(error);
+  const failures = Math.min((record.failures ?? 0) + 1, isFull ? SEND_ATTEMPTS_MAX - 1 : Number.POSITIVE_INFINITY);
+  const noted = { ...record, failures, error: messageOf(error).slice(0, ERROR_CHARS_MAX) };
+  if (!mayRetry || failures >= SEND_ATTEMPTS_MAX) return { ...noted, dueMs: undefined };
+  const delayMs = backoffMs(environment, failures - 1, RETRY_MS_MIN, RETRY_MS_MAX);
+  return { ...noted, dueMs: Math.ceil(wallMs(environment) + delayMs) };
+}

@@ -1,0 +1,46 @@
+// Shows the stack of a method's bug in its worker, because a caller may ignore it, and warns of dead letters.
+
+import { isErrorOf } from '../../../../value-kinds.js';
+import { messageOf } from '../../../base/callbacks.js';
+import type { GroupAccess } from '../../ownership/context.js';
+import type { Call } from '../cell/call.js';
+
+/** A bad deploy may leave thousands of dead letters, so each method warns at most this often. */
+const DEAD_LETTER_WARNING_MS = 60_000;
+
+/** Gets what a method has thrown. Every error of a send or a timer is reported, because it has no caller. */
+export type BugReporter = (thrown: unknown, cell: string, method: string, isSent?: boolean) => void;
+
+/** Without `report`, each bug is a process warning, unless it repeats the last one of its method. */
+export function bugReporter(report: ((error: unknown) => void) | undefined): BugReporter {
+  const lastMessages = new Map<string, string>();
+  return (thrown, cell, method, isSent = false) => {
+    // Other classes are as often a method's answer to its caller.
+    if (!isSent && !isErrorOf(TypeError, thrown) && !isErrorOf(ReferenceError, thrown)) return;
+    if (report !== undefined) return report(thrown);
+    const message = messageOf(thrown);
+    const { stack } = Object(thrown) as { stack?: unknown };
+    if (lastMessages.get(method) === message) return;
+    lastMessages.set(method, message);
+    const text = `the method ${JSON.stringify(method)} has failed in the cell ${JSON.stringify(cell)}`;
+    process.emitWarning(text, {
+      code: 'HEXKEEP_METHOD_FAILED',
+      detail: (typeof stack === 'string' && stack) || message,
+    });
+  };
+}
+
+/** It also warns in a worker with `onError`, which cannot tell the last attempt from the others. */
+export function deadLetterWarner({ connection, layout }: GroupAccess): (call: Call, cell: string) => void {
+  const warnedMs = new Map<string, number>();
+  return ({ method, send, answer }, cell) => {
+    const nowMs = connection.environment.nowMs();
+    for (const [name, atMs] of warnedMs) if (nowMs - atMs >= DEAD_LETTER_WARNING_MS) warnedMs.delete(name);
+    if (warnedMs.has(method)) return;
+    warnedMs.set(method, nowMs);
+    process.emitWarning(
+      `a ${send?.kind} of the method ${JSON.stringify(method)} has become a dead letter in the cell ${JSON.stringify(cell)} of ${JSON.stringify(layout.name)}: see "kvctl service dead"`,
+      { code: 'HEXKEEP_DEAD_LETTER', detail: messageOf(answer?.error) },
+    );
+  };
+}
