@@ -33,6 +33,7 @@ export const BENCHMARKS = {
   ],
   cells: ['recipes/cells', 'the calls, reads and sends of a cell service, beside Restate and workerd'],
   city: ['recipes/city', "the guide's dispatcher with the drivers and rides of a city, for any duration"],
+  timers: ['recipes/timers', "a worker's heap and a takeover while a million cells wait for a distant timer"],
 } as const satisfies Record<string, readonly [module: string, measures: string]>;
 
 export type BenchmarkName = keyof typeof BENCHMARKS;

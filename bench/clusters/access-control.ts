@@ -20,6 +20,7 @@ export const auditFlags = (folder: string): string[] => [
 ];
 
 const ROOT = 'root';
+export const LOAD_USER = { username: 'load', password: 'load' } as const;
 const RATE = 1_000_000;
 
 /** Enables authentication and a rate limit, and adds a token to the metadata of the load's requests. */
@@ -36,13 +37,13 @@ export async function enableAuthentication(cluster: Cluster): Promise<{ root: st
   await caller.unary(AuthService.roleAdd, { name: ROOT });
   await caller.unary(AuthService.userGrantRole, { user: ROOT, role: ROOT });
   // The load runs as an ordinary user, because root skips permission checks.
-  await caller.unary(AuthService.userAdd, { name: 'load', password: 'load' });
+  await caller.unary(AuthService.userAdd, { name: LOAD_USER.username, password: LOAD_USER.password });
   await caller.unary(AuthService.roleAdd, { name: 'load' });
   const perm = { permType: Type.READWRITE, key: Buffer.from('\0'), rangeEnd: Buffer.from('\0') };
   await caller.unary(AuthService.roleGrantPermission, { name: 'load', perm });
-  await caller.unary(AuthService.userGrantRole, { user: 'load', role: 'load' });
+  await caller.unary(AuthService.userGrantRole, { user: LOAD_USER.username, role: 'load' });
   await caller.unary(AuthService.authEnable, {});
   const logIn = async (name: string): Promise<string> =>
     (await caller.unary(AuthService.authenticate, { name, password: name })).token;
-  return { root: await logIn(ROOT), load: await logIn('load') };
+  return { root: await logIn(ROOT), load: await logIn(LOAD_USER.username) };
 }

@@ -2,20 +2,19 @@
 
 import { Client } from '../../src/client/index.js';
 import { pause } from '../../src/timer.js';
-import { Cluster } from '../../test/support/harness/cluster.js';
 import { benchmark } from '../benchmarks.js';
-import { COMPACTING, clusterOptions } from '../clusters/servers.js';
 import { machineCpuUs, processCpuUs, residentBytes } from '../measure/cpu.js';
 import { diskBytes } from '../measure/disk.js';
 import { atLeast, positive, whole } from '../options.js';
 import { Ledger } from './city/ledger.js';
+import { type MemberOptions, startMembers, storeUseOf } from './city/members.js';
 import { Area, type Plan } from './city/plan.js';
 import { Child, type Command } from './city/processes.js';
 import { type Period, progressHead, progressRow, summary } from './city/tables.js';
 import { addTally, emptyTally, failuresOf, type Tally } from './city/tally.js';
 import { TimerProbe } from './city/timer-probe.js';
 
-type Figure = 'drivers' | 'rides' | 'minutes' | 'warmUp' | 'every' | 'members' | 'workers' | 'gateways' | 'timerCells';
+type Figure = 'drivers' | 'rides' | 'minutes' | 'warmUp' | 'every' | 'workers' | 'gateways' | 'timerCells';
 
 const options = benchmark('city')
   .option('--drivers <n>', 'number of drivers', atLeast(100), 10_000)
@@ -25,27 +24,22 @@ const options = benchmark('city')
   .option('--every <seconds>', 'time between two rows of the first table', positive, 30)
   .option('--members <n>', 'number of members', whole, 1)
   .option('--partitions <n>', 'number of partitions, over which cells and drivers are spread (automatic)', whole)
+  .option('--quota-mib <n>', 'space quota of a member, which compacts when three quarters are used', whole, 2_048)
+  .option('--tls', 'use TLS on all connections, and log in as a user with a password', false)
   .option('--workers <n>', 'number of processes that serve cells', whole, 1)
   .option('--gateways <n>', 'number of processes that make the calls of drivers and riders', whole, 1)
   .option('--timer-cells <n>', 'number of random positions in whose cells the timers are measured', whole, 40)
   .parse()
-  .opts<Record<Figure, number> & { partitions?: number }>();
+  .opts<Record<Figure, number> & MemberOptions>();
 /** The last fares have this long to be billed. */
 const BILLING_MS_MAX = 30_000;
 
-const partitionFlags =
-  options.partitions === undefined
-    ? []
-    : [`--partitions=${options.partitions}`, '--routing-rules=cells/ +1,drivers/ +1'];
-await using cluster = await Cluster.start({
-  ...clusterOptions({ ...COMPACTING, flags: [...COMPACTING.flags, ...partitionFlags] }),
-  size: options.members,
-});
-const { endpoints } = cluster;
+await using stack = new AsyncDisposableStack();
+const { cluster, access } = await startMembers(stack, options);
 const { drivers, rides, gateways } = options;
-const plan: Plan = { endpoints, drivers, rides, gateways, arrivalMs: (1_000 * options.warmUp) / 4 };
+const plan: Plan = { access, drivers, rides, gateways, arrivalMs: (1_000 * options.warmUp) / 4 };
 
-using client = new Client({ endpoints });
+using client = new Client(access);
 const probe = new TimerProbe();
 await probe.start(client, new Area(drivers), options.timerCells);
 
@@ -74,33 +68,43 @@ async function askAll(command: Command | undefined, tally: Tally): Promise<numbe
   return answers.reduce((sum, { busyDrivers }) => sum + busyDrivers, 0);
 }
 
-const readClocks = () => ({ atMs: performance.now(), cpuUs: pids.map(processCpuUs), machineUs: machineCpuUs() });
+const readCounters = async () => ({
+  atMs: performance.now(),
+  cpuUs: pids.map(processCpuUs),
+  machineUs: machineCpuUs(),
+  ...(await storeUseOf(access)),
+});
+type Counters = Awaited<ReturnType<typeof readCounters>>;
 
-function periodSince(before: ReturnType<typeof readClocks>, tally: Tally): Period {
-  const now = readClocks();
+function periodBetween(before: Counters, now: Counters, tally: Tally): Period {
   const cpuUs = now.cpuUs.map((us, i) => us - (before.cpuUs[i] ?? 0));
   const otherUs = cpuUs.reduce((rest, us) => rest - us, now.machineUs - before.machineUs);
-  return { tally, seconds: (now.atMs - before.atMs) / 1_000, cpuUs, otherUs };
+  const compactions = now.compactions - before.compactions;
+  return { tally, seconds: (now.atMs - before.atMs) / 1_000, cpuUs, otherUs, compactions };
 }
 
 /** Lets the load run until `endSecond` after `beginMs`, and prints a row for each step. */
 async function phase(suffix: string, beginMs: number, startSecond: number, endSecond: number): Promise<Period> {
-  const [start, total] = [readClocks(), emptyTally()];
+  const [start, total] = [await readCounters(), emptyTally()];
+  let before = start;
   for (let second = startSecond; second < endSecond;) {
-    const [before, tally] = [readClocks(), emptyTally()];
+    const tally = emptyTally();
     // A short remainder joins the last row.
     second = endSecond - second < 1.5 * options.every ? endSecond : second + options.every;
     await pause(Math.max(0, beginMs + 1_000 * second - performance.now()));
     const busyShare = (await askAll('observe', tally)) / drivers;
+    const now = await readCounters();
     const levels = {
       busyShare,
       residentBytes: pids.map((pid) => residentBytes(pid)),
+      usedBytes: now.usedBytes,
       diskBytes: diskBytes(cluster.folder),
     };
-    console.log(progressRow(`${Math.round(second)}${suffix}`, periodSince(before, tally), levels));
+    console.log(progressRow(`${Math.round(second)}${suffix}`, periodBetween(before, now, tally), levels));
     addTally(total, tally);
+    before = now;
   }
-  return periodSince(start, total);
+  return periodBetween(start, before, total);
 }
 
 await askAll(undefined, emptyTally());

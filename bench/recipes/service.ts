@@ -4,6 +4,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { Client, type StmAttempt, textOf } from '../../src/client/index.js';
+import { laneOf } from '../../src/client/recipes/ownership/lanes.js';
 import { pause } from '../../src/timer.js';
 import { track } from '../../test/support/harness/cleanup.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
@@ -85,13 +86,15 @@ async function takeover(): Promise<void> {
   const callAll = (ids: readonly string[]) =>
     Promise.all(ids.map((id) => dispatch.at(id).requestRide(randomUUID(), PATIENT)));
   const workers = await Promise.all(Array.from({ length: WORKERS }, startWorker));
-  await callAll(Array.from({ length: cells }, (_, i) => `cell-${i}`));
+  const all = Array.from({ length: cells }, (_, i) => `cell-${i}`);
+  await callAll(all);
   await report(async () => {
     do await pause(2_000);
     while ((await group.status()).resources.some(({ state }) => state !== 'owned'));
     const victim = workers.shift() as ChildProcess;
     const { resources } = await group.status();
-    const lost = resources.filter(({ owner }) => owner?.name === String(victim.pid)).map(({ id }) => id);
+    const lanes = new Set(resources.filter(({ owner }) => owner?.name === String(victim.pid)).map(({ id }) => id));
+    const lost = all.filter((cell) => lanes.has(laneOf(cell)));
     await callAll(lost);
     const beginMs = performance.now();
     victim.kill('SIGKILL');

@@ -5,7 +5,7 @@ import { Client, typed } from '../../../src/client/index.js';
 import { Parent } from './processes.js';
 
 const parent = new Parent();
-const client = new Client({ endpoints: parent.plan.endpoints });
+const client = new Client(parent.plan.access);
 const accounts = client.collection('accounts/', typed<number>());
 
 cityOf(client).fares.batchWorker(async ({ messages, ackIn }) => {

@@ -8,7 +8,7 @@ import { Riders } from './riders.js';
 import { Traffic } from './traffic.js';
 
 const parent = new Parent();
-const city = cityOf(new Client({ endpoints: parent.plan.endpoints }));
+const city = cityOf(new Client(parent.plan.access));
 const traffic = new Traffic(parent);
 const drivers = new Drivers(parent, city, traffic);
 const riders = new Riders(parent, city, traffic);

@@ -2,9 +2,17 @@
 
 import { cellArea } from 'h3-js';
 import { cellOf, type Position } from '../../../examples/dispatch/city-service.js';
+import type { Credentials } from '../../../src/client/index.js';
+
+/** The options of every client. They are plain data, because they travel between processes. */
+export interface Access {
+  readonly endpoints: string[];
+  readonly tls?: { readonly ca: string };
+  readonly credentials?: Credentials;
+}
 
 export interface Plan {
-  readonly endpoints: string[];
+  readonly access: Access;
   readonly drivers: number;
   /** Requests a second. */
   readonly rides: number;

@@ -10,12 +10,16 @@ export interface Period {
   readonly cpuUs: readonly number[];
   /** The CPU time of everything else on the machine. */
   readonly otherUs: number;
+  readonly compactions: number;
 }
 
 /** The state at the end of a period. */
 export interface Levels {
   readonly busyShare: number;
   readonly residentBytes: readonly number[];
+  /** The most that counts against the quota of a member. */
+  readonly usedBytes: number;
+  /** The folders of all members. */
   readonly diskBytes: number;
 }
 
@@ -38,6 +42,8 @@ export const progressHead = (processes: readonly string[]): string =>
     'timer p50, p99 ms',
     'busy drivers',
     ...processes.map((name) => `${name}: cores, MiB`),
+    'compactions',
+    'quota used, MiB',
     'disk MiB',
   ]);
 
@@ -49,6 +55,8 @@ export const progressRow = (title: string, period: Period, levels: Levels): stri
     spread(period.tally.timerLateMs),
     `${Math.round(100 * levels.busyShare)}%`,
     ...period.cpuUs.map((us, i) => `${cores(us, period)}, ${mib(levels.residentBytes[i] ?? 0)}`),
+    period.compactions,
+    mib(levels.usedBytes),
     mib(levels.diskBytes),
   ]);
 
@@ -62,6 +70,7 @@ export function summary(processes: readonly string[], warmUp: Period, run: Perio
     line('seconds', ({ seconds }) => Math.round(seconds)),
     line('failed calls, sends and timers', ({ tally }) => failuresOf(tally)),
     line('from a request to its offer: p50, p99 ms', ({ tally }) => spread(tally.offerMs)),
+    line('compactions before the quota', ({ compactions }) => compactions),
     line('lateness of timers: p50, p99 ms', ({ tally }) => spread(tally.timerLateMs)),
     line('timers whose lateness was measured', ({ tally }) => tally.timerLateMs.length),
     count('timers run', 'timersRun'),

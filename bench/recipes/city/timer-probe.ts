@@ -4,6 +4,8 @@
 import { cellOf } from '../../../examples/dispatch/city-service.js';
 import { EventType } from '../../../proto/gen/kv.js';
 import { type Client, jsonOf, textOf } from '../../../src/client/index.js';
+import { Layout } from '../../../src/client/recipes/ownership/layout.js';
+import { keysOf } from '../../../src/client/recipes/service/stored/keys.js';
 import type { Area } from './plan.js';
 
 export class TimerProbe {
@@ -14,8 +16,9 @@ export class TimerProbe {
   /** The cells must have no timers yet. If a watch fails, the process ends. */
   async start(client: Client, area: Area, samples: number): Promise<void> {
     const cells = new Set(Array.from({ length: samples }, () => cellOf(area.randomPosition())));
+    const layout = new Layout('cells');
     for (const cell of cells) {
-      const watch = client.watch.prefix(`cells/${cell}/owner/timers/`);
+      const watch = client.watch.prefix(keysOf(layout, cell).timers);
       const follow = async (): Promise<void> => {
         for await (const { events } of watch)
           for (const { type, kv } of events)

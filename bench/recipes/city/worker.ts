@@ -16,5 +16,5 @@ function onCall({ kind, method, runs, error }: FinishedCall): void {
   else tally.counts[kind === 'send' ? 'sendsRun' : 'timersRun']++;
 }
 
-await cityOf(new Client({ endpoints: parent.plan.endpoints })).cells.serve({ onCall });
+await cityOf(new Client(parent.plan.access)).cells.serve({ onCall });
 parent.serve();
