@@ -7,7 +7,6 @@ import { cityOf } from './city-service.js';
 import { Clock } from './clock.js';
 import { Drivers } from './drivers.js';
 import { Fleet } from './fleet.js';
-import { GROUP } from './keys.js';
 import type { CityLines } from './lines.js';
 import { Observer } from './observer.js';
 import type { Options } from './options.js';
@@ -17,7 +16,7 @@ import { prove } from './proof/prove.js';
 import { report } from './report.js';
 import { Riders } from './riders.js';
 import { type Trip, tripStream } from './rides.js';
-import { POLL_MS, retried, waitFor } from './waiting.js';
+import { POLL_MS, waitFor } from './waiting.js';
 
 const REVOKE_MS = 500;
 /** Drivers for each ride per second of the mean rate. A ride occupies one for eight seconds, and rush hours double the rate. */
@@ -73,13 +72,9 @@ export class CityRun {
     // If the watch fails, the observer stops counting, and the waits time out and end the run.
     observer.follow(keys, from, cells).catch((error: Error) => say(`watch: ${error.message}`));
     await fleet.start();
-    // A call would add its cell too, but only until it is idle.
-    await retried('adding the cells', () => keys.ownership.group(GROUP).add(cells));
     say(`${cells.length} cells of ${this.area.name}, ${fleet.names.length} dispatchers, ${drivers.count} drivers`);
     await waitFor('every cell has a leader', () => cells.length - observer.ledCells);
-    const sharing = Math.min(cells.length, fleet.names.length);
-    const leading = (): string[] => fleet.names.filter((name) => observer.cellsOf(name).length > 0);
-    await waitFor('the dispatchers share the cells', () => sharing - leading().length);
+    await waitFor('the dispatchers share the lanes', () => fleet.names.length - observer.owners);
     this.#clock = new Clock(keys);
     this.#clock.start();
     this.#phones = new Phones(cityOf(keys), () => this.progress, say);

@@ -12,7 +12,7 @@ import { AREAS, pointOf } from './city.js';
 import { CityRun } from './city-run.js';
 import { FAULTS, type Fault, inject, type Scene } from './faults.js';
 import { Growth } from './growth.js';
-import { ownerKey, ROUTING_RULES } from './keys.js';
+import { ROUTING_RULES, signatureKey } from './keys.js';
 import { CityLines } from './lines.js';
 import { CityMap } from './map.js';
 import type { Options } from './options.js';
@@ -171,7 +171,7 @@ export class Demo {
 
   /** Reads which partitions and nodes currently store the city's cells, and sends that to the map page. */
   async #ring(client: Client): Promise<readonly Holding[] | undefined> {
-    const keyOf = (cell: string): string => this.#cityOf.get(cell)?.prefix + ownerKey(cell);
+    const keyOf = (cell: string): string => this.#cityOf.get(cell)?.prefix + signatureKey(cell);
     const now = await ringOf(client, [...this.#cityOf.keys()], keyOf).then(
       // With two cities, the partition that owns the slots is empty.
       ({ holdings }) => holdings.filter(({ cells }) => cells > 0 || this.#regions === undefined),

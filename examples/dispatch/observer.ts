@@ -1,6 +1,7 @@
-// Watches the cells' owners and the ledger during the run, and measures how long takeovers and offers take.
+// Watches the owners of the lanes, who lead their cells, and the ledger during the run. It measures how long takeovers and offers take.
 
-import { type Event, EventType, type Keys, type Watcher } from '../../src/client/index.js';
+import { type Event, EventType, type Keys, textOf, type Watcher } from '../../src/client/index.js';
+import { LANES, laneOf } from '../../src/client/recipes/ownership/lanes.js';
 import { LEDGER, ownerKey, parseKey } from './keys.js';
 import type { Cause } from './page/city.js';
 
@@ -18,6 +19,8 @@ interface Outage extends Fault {
 const NODE_FAULT_MS = 4_000;
 
 export class Observer {
+  /** The owner of each lane that has one, also of those without cells. */
+  readonly #owners = new Map<string, string>();
   readonly #leaders = new Map<string, string>();
   /** When each cell that has no leader lost its last one. */
   readonly #vacantSinceMs = new Map<string, number>();
@@ -49,18 +52,24 @@ export class Observer {
    * ask all partitions to confirm each event's place in the order, which costs more than the write itself.
    */
   async follow({ watch }: Keys, from: number, cells: readonly string[]): Promise<void> {
+    const cellsByLane = Map.groupBy(cells, laneOf);
     const follow = async (watcher: Watcher): Promise<void> => {
-      for await (const { events } of watcher) for (const event of events) this.#apply(event);
+      for await (const { events } of watcher) for (const event of events) this.#apply(event, cellsByLane);
     };
     const options = { startRevision: from };
-    const owners = cells.map((cell) => watch.key(ownerKey(cell), options));
+    const owners = LANES.map((lane) => watch.key(ownerKey(lane), options));
     await Promise.all([...owners, watch.prefix(LEDGER, options)].map(follow));
   }
 
-  #apply(event: Event): void {
-    const key = event.kv && parseKey(event.kv.key);
-    if (key?.kind === 'owner') this.#ownership(key.cell, event);
-    else if (key?.kind === 'payout' || key?.kind === 'refund') this.billed++;
+  #apply({ type, kv }: Event, cellsByLane: ReadonlyMap<string, readonly string[]>): void {
+    if (kv === undefined) return;
+    const key = parseKey(kv.key);
+    if (key?.kind === 'payout' || key?.kind === 'refund') this.billed++;
+    if (key?.kind !== 'owner') return;
+    const owner = type === EventType.DELETE ? undefined : textOf(kv.value);
+    if (owner === undefined) this.#owners.delete(key.lane);
+    else this.#owners.set(key.lane, owner);
+    for (const cell of cellsByLane.get(key.lane) ?? []) this.#setLeader(cell, owner);
   }
 
   /** Call it when a ride that was requested at `requestedMs` has its first offer. */
@@ -90,15 +99,20 @@ export class Observer {
     return this.#leaders.size;
   }
 
-  #ownership(cell: string, { type, kv }: Event): void {
+  /** The number of dispatchers that own a lane. */
+  get owners(): number {
+    return new Set(this.#owners.values()).size;
+  }
+
+  #setLeader(cell: string, leader: string | undefined): void {
     const [nowMs, outage, vacantSinceMs] = [performance.now(), this.#outages.get(cell), this.#vacantSinceMs.get(cell)];
-    if (type === EventType.DELETE) {
+    if (leader === undefined) {
       this.#leaders.delete(cell);
       this.#vacantSinceMs.set(cell, nowMs);
       this.#led(cell, outage && { reason: outage.fault });
       return;
     }
-    this.#leaders.set(cell, Buffer.from(kv?.value ?? []).toString('utf8'));
+    this.#leaders.set(cell, leader);
     this.#vacantSinceMs.delete(cell);
     if (outage !== undefined) this.#endOutage(cell, outage, nowMs);
     else if (vacantSinceMs === undefined) this.#led(cell);

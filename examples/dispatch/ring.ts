@@ -4,7 +4,7 @@ import Table from 'cli-table3';
 import { PartitionsService, type RingPartition, ServerService } from '../../proto/gen/hexkeep.js';
 import { SlotMap } from '../../proto/slots.js';
 import type { Client } from '../../src/client/index.js';
-import { ownerKey } from './keys.js';
+import { signatureKey } from './keys.js';
 import type { Holding } from './page/city.js';
 
 export interface Ring {
@@ -20,7 +20,7 @@ export interface Ring {
 }
 
 /** Rejects if the server has no partition service, like etcd. `keyOf` returns a key of a cell. */
-export async function ringOf(client: Client, cells: readonly string[], keyOf = ownerKey): Promise<Ring> {
+export async function ringOf(client: Client, cells: readonly string[], keyOf = signatureKey): Promise<Ring> {
   const [{ members, partitions }, routes] = await Promise.all([
     client.call(PartitionsService.ring, {}, 'read'),
     client.call(ServerService.routes, {}, 'read'),

@@ -6,7 +6,7 @@ import { signatureKey } from './keys.js';
 
 export interface Signature {
   readonly dispatcher: string;
-  /** The fencing token: the create revision of the cell's owner key. */
+  /** The fencing token: the create revision of the owner key of the cell's lane. */
   readonly token: number;
 }
 

@@ -26,7 +26,7 @@ export interface Change<T = unknown> extends ParsedKey {
   readonly after: T | undefined;
 }
 
-/** The changes of one revision. Calls that share a commit show as one change. */
+/** The changes of one revision. It may hold the commits of several cells, and the calls of one cell's commit show as one change. */
 export class Commit {
   readonly revision: number;
   readonly changes: Change[] = [];
@@ -59,7 +59,8 @@ export class Findings {
     offline: 0,
     /** The rides that began under one leader and ended under another. */
     handedOver: 0,
-    leaderChanges: 0,
+    /** Each acquisition of a lane counts, also the first. */
+    ownerChanges: 0,
     paid: 0,
     refunded: 0,
   };

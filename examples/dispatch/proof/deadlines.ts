@@ -2,7 +2,7 @@
 // revision was committed, so these rules find whatever is early by more than the gap between two readings.
 
 import type { Reading } from '../clock.js';
-import type { Commit, Findings, Rules } from './commit.js';
+import type { Change, Commit, Findings, Rules } from './commit.js';
 
 // The proof has its own values, so that it finds a mistake in those of the service.
 const OFFER_MS = 15_000;
@@ -15,6 +15,8 @@ interface Timeout {
   readonly revision: number;
   readonly dueMs: number;
 }
+
+const nameOf = ({ cell, id }: Change): string => `${cell}/${id}`;
 
 export class DeadlineRules implements Rules {
   readonly #findings: Findings;
@@ -59,13 +61,15 @@ export class DeadlineRules implements Rules {
     }
   }
 
-  /** The commit in which a report has run deletes it. */
+  /** The commit in which a report has run deletes it. So does a failed attempt, which stores it under another key. */
   #noteReports(commit: Commit): void {
+    const reports = commit.all('report');
+    const waiting = new Set(reports.filter(({ after }) => after !== undefined).map(nameOf));
+    for (const name of waiting) this.#storedMs.getOrInsert(name, this.#passedMs);
     const ran = new Map<string, number>();
-    for (const { cell, id, before, after } of commit.all('report')) {
-      const name = `${cell}/${id}`;
-      if (before === undefined) this.#storedMs.set(name, this.#passedMs);
-      if (before === undefined || after !== undefined) continue;
+    for (const report of reports) {
+      const [name, { before }] = [nameOf(report), report];
+      if (before === undefined || waiting.has(name)) continue;
       const driver = before.input.id;
       ran.set(driver, Math.max(ran.get(driver) ?? 0, this.#storedMs.get(name) ?? 0));
       this.#storedMs.delete(name);

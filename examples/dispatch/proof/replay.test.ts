@@ -1,26 +1,38 @@
 import { describe, expect, it } from 'vitest';
 import { type Event, EventType, type KeyValue } from '../../../src/client/index.js';
+import { laneOf } from '../../../src/client/recipes/ownership/lanes.js';
+import { stampOf } from '../../../src/client/recipes/service/stored/stamps.js';
+import { cellKeys } from '../../../test/support/service-keys.js';
 import { CENTRE, cellAt, cityCells } from '../city.js';
 import type { Ride } from '../city-service.js';
-import { acceptanceId, CLOCK, type LedgerEntryKind, ledgerKey, ownerKey, signatureKey } from '../keys.js';
+import { acceptanceId, CLOCK, type LedgerEntryKind, ledgerKey, signatureKey } from '../keys.js';
 import { positionOf } from '../place.js';
 import { type Proof, Replay } from './replay.js';
 
 const HERE = cellAt(CENTRE, new Set(cityCells(7))) as string;
-const THERE = cityCells(7).find((cell) => cell !== HERE) as string;
+const THERE = cityCells(7).find((cell) => laneOf(cell) !== laneOf(HERE)) as string;
+/** Another cell in the lane of `HERE`. */
+const BESIDE = cityCells(1_000).find((cell) => cell !== HERE && laneOf(cell) === laneOf(HERE)) as string;
 const [RIDE, OTHER, REFUSED] = ['ride-1', 'ride-2', 'ride-3'];
-/** The tokens of the first owners of the two cells. */
+/** The tokens of the first owners of the two lanes. */
 const [FIRST, NEIGHBOUR] = [1, 2];
+
+const STAMP = stampOf(1, 0, 'unique');
 
 /** The values by key. Undefined deletes a key. */
 type Writes = Record<string, unknown>;
 
-const carKey = (cell: string, driver: string): string => `${ownerKey(cell)}/state/cars/${driver}`;
-const rideKey = (ride: string): string => `${ownerKey(HERE)}/state/rides/${ride}`;
-const timerKey = (cell: string, name: string): string => `${ownerKey(cell)}/timers/${name}`;
-const reportKey = (cell: string): string => `${ownerKey(cell)}/sends/report/1`;
+// The library's own keys are used here, so that a change of them cannot leave the proof without events.
+const keysOf = (cell: string) => cellKeys('cells', cell);
+const ownerKey = (cell: string): string => keysOf(cell).lane.owner;
+const carKey = (cell: string, driver: string): string => `${keysOf(cell).state}cars/${driver}`;
+const rideKey = (ride: string): string => `${keysOf(HERE).state}rides/${ride}`;
+const timerKey = (cell: string, name: string): string => keysOf(cell).timers + name;
+const reportKey = (cell: string): string => `${keysOf(cell).sends}${STAMP}/report`;
+const RETRY_KEY = `${keysOf(HERE).retries}report/${STAMP}`;
+const DEAD_KEY = `${keysOf(HERE).dead}sends/report/${STAMP}`;
 const told = (driver: string, value: boolean): Writes => ({
-  [`cells/${HERE}/results/accept/${acceptanceId(RIDE, driver)}`]: { value },
+  [keysOf(HERE).result('accept', acceptanceId(RIDE, driver))]: { value },
 });
 
 /** Builds the history that the service would write. Each step takes further writes, which replace its own. */
@@ -46,18 +58,35 @@ class History {
     return this;
   }
 
-  /** A commit by the latest owner of a cell. */
+  /** A commit by the latest owner of a cell's lane. */
   method(writes: Writes, cell = HERE): this {
-    return this.commit({ [signatureKey(cell)]: { dispatcher: 'anna', token: this.#tokens.get(cell) }, ...writes });
+    return this.commit({
+      [signatureKey(cell)]: { dispatcher: 'anna', token: this.#tokens.get(laneOf(cell)) },
+      ...writes,
+    });
   }
 
   lead(cell: string): this {
-    this.#tokens.set(cell, this.#revision + 1);
+    this.#tokens.set(laneOf(cell), this.#revision + 1);
     return this.commit({ [ownerKey(cell)]: 'anna' });
   }
 
   vacate(): this {
     return this.commit({ [ownerKey(HERE)]: undefined });
+  }
+
+  /** Gives the last two commits one revision, as a shared request does. */
+  shared(): this {
+    const revision = this.#revision--;
+    for (const { kv } of this.events)
+      if (kv?.modRevision === revision) Object.assign(kv, { modRevision: revision - 1 });
+    return this;
+  }
+
+  /** Stores a report of Ada, whose attempt then fails and moves it to `key`. */
+  failReport(key: string): this {
+    const record = { input: { id: 'ada' } };
+    return this.commit({ [reportKey(HERE)]: record }).commit({ [reportKey(HERE)]: undefined, [key]: record });
   }
 
   /** Reads the clock, and again after `ms`. */
@@ -154,7 +183,7 @@ it('accepts a day with a move, a takeover, an expiry, a cancellation, a refund a
     violations: [],
     counts: {
       ...{ events: history.events.length, rides: 3, finished: 2, cancelled: 1, offers: 4, expired: 1, paid: 1 },
-      ...{ refusedAcceptances: 1, moves: 1, offline: 1, handedOver: 1, leaderChanges: 3, refunded: 1 },
+      ...{ refusedAcceptances: 1, moves: 1, offline: 1, handedOver: 1, ownerChanges: 3, refunded: 1 },
     },
   });
 });
@@ -165,6 +194,16 @@ it.each([
   ['an expiry and a cancellation in one commit', city().offer('ada').wait(15_000).set(RIDE, 'cancelled', 'bob')],
   ['an acceptance and a cancellation in one commit', city().offer('ada').cancel(RIDE, told('ada', true))],
   ['an acceptance that comes before an overdue expiry', city().offer('ada').wait(16_000).accept('ada').cancel()],
+  ["a commit in another cell of the owner's lane", city().report('ada', BESIDE).cancel()],
+  ['the commits of two lanes in one revision', city().report('ada', THERE).cancel().shared()],
+  [
+    'a silence despite a report that waits for a retry',
+    city().wait(30_000).failReport(RETRY_KEY).goOffline('ada').cancel(),
+  ],
+  [
+    'a silence despite a report that is a dead letter',
+    city().wait(30_000).failReport(DEAD_KEY).goOffline('ada').cancel(),
+  ],
 ])('accepts %s', (_, history) => {
   expect(history.prove([RIDE]).violations).toEqual([]);
 });
@@ -193,6 +232,16 @@ const BROKEN: Record<string, readonly (readonly [string, History, ...string[]])[
       'ada: has two offers or rides, ride-1 and ride-2',
     ],
     [
+      'a driver who gets two offers in one revision',
+      city()
+        .offer('ada')
+        .offer('ada', OTHER)
+        .shared()
+        .cancel(RIDE, { 'drivers/ada': { cell: HERE, job: { cell: HERE, ride: OTHER } } })
+        .cancel(OTHER),
+      'ada: has two offers or rides, ride-1 and ride-2',
+    ],
+    [
       'an offer to a driver on a ride',
       city().offer('ada').accept('ada').offer('ada', OTHER).cancel(OTHER).cancel(),
       'ada: has two offers or rides, ride-1 and ride-2',
@@ -214,8 +263,26 @@ const BROKEN: Record<string, readonly (readonly [string, History, ...string[]])[
       'ride-1: changed while its cell had no leader',
     ],
     ['a change by a former leader', city().vacate().lead(HERE).cancel(RIDE, signedBy(FIRST)), 'token 1 while 10 led'],
-    ["a change with another cell's token", city().cancel(RIDE, signedBy(NEIGHBOUR)), 'token 2 while 1 led'],
+    ["a change with another lane's token", city().cancel(RIDE, signedBy(NEIGHBOUR)), 'token 2 while 1 led'],
     ['a change without a signature', city().cancel(RIDE, { [signatureKey(HERE)]: undefined }), 'by no method'],
+    [
+      'a change that only another cell of the lane has signed',
+      city()
+        .method({}, BESIDE)
+        .cancel(RIDE, { [signatureKey(HERE)]: undefined })
+        .shared(),
+      'by no method',
+    ],
+    [
+      "a former leader's commit that shares a revision with a valid one",
+      city().vacate().lead(HERE).method({}, THERE).cancel(RIDE, signedBy(FIRST)).shared(),
+      'token 1 while 10 led',
+    ],
+    [
+      'a cell that has keys in another lane',
+      city().commit({ [signatureKey(HERE).replace(laneOf(HERE), laneOf(THERE))]: { token: NEIGHBOUR } }),
+      `${HERE}: has a key in ${laneOf(THERE)}`,
+    ],
   ],
   offers: [
     ['a timer that runs early', city().offer('ada').wait(14_999).offer('bob').cancel(), 'ada expired at least 1 ms'],
@@ -261,6 +328,17 @@ const BROKEN: Record<string, readonly (readonly [string, History, ...string[]])[
     [
       'a timer that a later report has not replaced',
       city().wait(4_000).report('ada', HERE, {}, 26_000).wait(26_000).goOffline('ada'),
+      'ada: went offline at least 4000 ms early',
+    ],
+    [
+      'a timer that the retry of a report has not replaced',
+      city()
+        .wait(4_000)
+        .failReport(RETRY_KEY)
+        .wait(1_000)
+        .method({ [RETRY_KEY]: undefined })
+        .wait(25_000)
+        .goOffline('ada'),
       'ada: went offline at least 4000 ms early',
     ],
     [

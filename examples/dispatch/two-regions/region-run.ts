@@ -12,7 +12,8 @@ import { type Assignment, assignedOf, FARE, groupOf } from './keys.js';
 import type { Shared } from './report.js';
 import { dispatchOf } from './service.js';
 
-const CELLS = Array.from({ length: 12 }, (_, i) => `c${i}`);
+/** With this many cells, the lanes of each dispatcher have some. */
+const CELLS = Array.from({ length: 24 }, (_, i) => `c${i}`);
 const DISPATCHERS = ['first', 'second'];
 const RIDE_EVERY_MS = 100;
 const TRIP_MS = 1_000;
@@ -55,7 +56,6 @@ export class RegionRun {
     // The fare arrives once the link's process has loaded, which shows no progress.
     if (!(await settles(async () => (await this.shared()).fare !== undefined, { stallMs: LOADING_TIMEOUT_MS })))
       throw new Error(`the fare did not reach ${this.name}`);
-    await retried(`adding the cells of ${this.name}`, () => this.#group.add(CELLS));
     await Promise.all(DISPATCHERS.map((name) => this.#launch(name)));
     await waitFor(`the dispatchers of ${this.name} share its cells`, async () => {
       const owners = (await this.#owners()).filter((owner) => owner !== undefined);

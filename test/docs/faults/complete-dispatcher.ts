@@ -2,6 +2,7 @@
 
 import { expect } from 'vitest';
 import { cellOf, type Driver, type Position, type Ride } from '../../../examples/dispatch/city-service.js';
+import { cellKeys } from '../../support/service-keys.js';
 import type { History } from './history.js';
 import type { Scenario, Scene } from './scene.js';
 
@@ -26,7 +27,7 @@ const valuesAt = <T>(history: History, revision?: number): Value<T>[] =>
 /** Returns a function that lists the values of a collection in all cells at a revision. */
 function inAllCells<T>(history: History, name: string): (revision?: number) => (Value<T> & { cell: string })[] {
   const cells = POSITIONS.map(cellOf).map(
-    (cell) => [cell, history.under(`cells/${cell}/owner/state/${name}/`)] as const,
+    (cell) => [cell, history.under(`${cellKeys('cells', cell).state}${name}/`)] as const,
   );
   return (revision) => cells.flatMap(([cell, one]) => valuesAt<T>(one, revision).map((value) => ({ ...value, cell })));
 }
@@ -35,7 +36,11 @@ function inAllCells<T>(history: History, name: string): (revision?: number) => (
 function checkDrivers(history: History): void {
   const drivers = history.under('drivers/');
   const [carsAt, ridesAt] = [inAllCells<{ isFree: boolean }>(history, 'cars'), inAllCells<Ride>(history, 'rides')];
-  const changes = history.changes.filter(({ key }) => /^drivers\/|\/owner\/state\//.test(key));
+  const changes = history.changes.filter(({ key }) => /^drivers\/|\/state\//.test(key));
+  expect(
+    changes.filter(({ key }) => key.includes('/cars/')),
+    'the changes of cars',
+  ).not.toEqual([]);
   for (const revision of new Set(changes.map((change) => change.revision))) {
     const records = valuesAt<Driver>(drivers, revision);
     const cars = carsAt(revision).map(({ id, cell, value }) => [id, cell, value.isFree]);
@@ -52,7 +57,7 @@ function checkDrivers(history: History): void {
 /** Each acknowledged request has made a ride, and each finished ride has one invoice. */
 function checkRides(history: History, acknowledged: readonly string[]): void {
   const puts = history.changes.flatMap(({ key, value }) => {
-    const [, id] = /\/owner\/state\/rides\/(.+)/.exec(key) ?? [];
+    const [, id] = /\/state\/rides\/(.+)/.exec(key) ?? [];
     return id === undefined || value === undefined ? [] : [{ id, ride: JSON.parse(value) as Ride }];
   });
   expect(puts.map(({ id }) => id)).toEqual(expect.arrayContaining([...acknowledged]));

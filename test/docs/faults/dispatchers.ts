@@ -9,9 +9,10 @@ import type { Start } from '../../../examples/dispatch/messages.js';
 import { positionOf } from '../../../examples/dispatch/place.js';
 import { prove } from '../../../examples/dispatch/proof/prove.js';
 import { tripStream } from '../../../examples/dispatch/rides.js';
-import { assignedOf, FARE, groupOf } from '../../../examples/dispatch/two-regions/keys.js';
+import { assignedOf, FARE } from '../../../examples/dispatch/two-regions/keys.js';
 import { dispatchOf } from '../../../examples/dispatch/two-regions/service.js';
 import { RpcError } from '../../../src/client/index.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { type Change, History } from './history.js';
 import { finishesAgain, inRounds } from './rounds.js';
 import type { Scenario, Scene } from './scene.js';
@@ -42,14 +43,14 @@ function collectionAt(history: History, prefix: string): History {
 }
 
 const freeIn = (history: History, group: string, cell: string): History =>
-  collectionAt(history, `${group}/${cell}/owner/state/free/`);
+  collectionAt(history, `${cellKeys(group, cell).state}free/`);
 
 const readmeDispatcher: Scenario = {
   program: 'README.md#a-dispatcher-in-a-few-lines',
   async run(scene) {
     scene.supervise({ next: () => {} });
     await finishesAgain(scene);
-    const results = scene.history.under('city/north/results/requestRide/').changes;
+    const results = scene.history.under(`${cellKeys('city', 'north').results}requestRide/`).changes;
     expect(
       results.filter(({ value }) => value === '{"value":"ada"}'),
       'the rides of the driver',
@@ -91,7 +92,7 @@ const firstWorker: Scenario = {
 const borrowing = inRounds('docs/reference/services.md#other-cells', {
   size: 3,
   async given(keys, { pid }) {
-    await keys.kv.putJson(`fleet/south/owner/state/free/${pid}`, String(pid));
+    await keys.kv.putJson(`${cellKeys('fleet', 'south').state}free/${pid}`, String(pid));
     return {};
   },
   async check({ history, keys, finished }) {
@@ -106,16 +107,17 @@ const borrowing = inRounds('docs/reference/services.md#other-cells', {
 const severalKinds = inRounds('docs/reference/services.md#several-kinds-of-cell', {
   size: 3,
   async check({ history, keys, finished }) {
-    const offers = history.under('lots/vase/owner/state/prices/start').changes;
-    const sends = history.under('catalog/all/owner/sends/add/').changes;
+    const catalog = cellKeys('catalog', 'all');
+    const offers = history.under(`${cellKeys('lots', 'vase').state}prices/start`).changes;
+    const sends = history.under(catalog.sends).changes;
     const stored = sends.filter(({ value }) => value !== undefined);
     const done = sends.filter(({ value }) => value === undefined);
     const revisionsOf = (changes: readonly Change[]): number[] => [...new Set(changes.map(({ revision }) => revision))];
     expect(offers.length > 0 || finished.length === 0, 'an acknowledged offer is stored').toBe(true);
     expect(revisionsOf(stored), 'a send commits with its offer').toEqual(revisionsOf(offers));
-    const listings = history.under('catalog/all/owner/state/open/vase').changes;
+    const listings = history.under(`${catalog.state}open/vase`).changes;
     expect(revisionsOf(listings), 'a send is deleted with its effect').toEqual(revisionsOf(done));
-    const { count } = await keys.kv.prefix('catalog/all/owner/sends/add/');
+    const { count } = await keys.kv.prefix(catalog.sends);
     expect(done.length + count, 'no send is lost').toBe(stored.length);
   },
 });
@@ -170,7 +172,6 @@ const regionalDispatcher: Scenario = {
     const requested: string[] = [];
     const dispatch = dispatchOf({ name: 'eu', ownership: client.ownership });
     await client.kv.putJson(FARE, 7);
-    await client.ownership.group(groupOf('eu')).add(CELLS);
     scene.supervise({ given: ({ machine }) => ({ argv: [machine.name, 'layout'], files: { layout } }) });
     scene.drive(1_000, (number) => {
       const [ride, cell] = [`r${number}`, scene.pick(CELLS) as string];
