@@ -1,9 +1,11 @@
 // What the commands for recipes share: their arguments, their errors and their output.
 
 import type { Connection } from '../../../../src/client/connection/connection.js';
-import { type Client, RpcError } from '../../../../src/client/index.js';
+import { type Client, prefixRange, RpcError } from '../../../../src/client/index.js';
+import { LANES } from '../../../../src/client/recipes/ownership/lanes.js';
 import { Layout } from '../../../../src/client/recipes/ownership/layout.js';
-import { type InspectedGroup, inspectGroup, PROBED_CELLS_MAX } from '../../../../src/client/recipes/service/status/status.js';
+import { PROBED_CELLS_MAX } from '../../../../src/client/recipes/service/status/probe.js';
+import { type InspectedGroup, inspectGroup } from '../../../../src/client/recipes/service/status/status.js';
 import { readerOf } from '../../../../src/client/recipes/shared/connection-reader.js';
 import { errors } from '../../../../src/errors.js';
 import { escapeControlCharacters } from '../../../../src/terminal-text.js';
@@ -57,10 +59,13 @@ export const warnOf = (message: string): void => warn(fromUtf8(escapeControlChar
 export const inspect = (connection: Connection, name: string): Promise<InspectedGroup> =>
   inspectGroup(readerOf(connection, {}), new Layout(name), PROBED_CELLS_MAX);
 
-/** Fails unless the group has a key. A service whose cells are idle and whose workers have stopped still has its plan. */
+/** Fails unless the group has a key. A service that has never had a worker may have keys only in its lanes. */
 export async function requireGroup({ client, name }: Target): Promise<void> {
-  const { kvs } = await client.kv.prefix(new Layout(name).group, { keysOnly: true, limit: 1 });
-  if (kvs.length === 0)
+  const layout = new Layout(name);
+  const first = { keysOnly: true, limit: 1 };
+  if ((await client.kv.prefix(layout.group, first)).kvs.length > 0) return;
+  const { rangeEnd } = prefixRange(layout.prefix(LANES.at(-1) as string));
+  if ((await client.kv.range(layout.prefix(LANES[0] as string), rangeEnd, first)).kvs.length === 0)
     fail(`there is no ownership group ${JSON.stringify(name)}; "kvctl recipe list" shows the names`);
 }
 
@@ -86,20 +91,22 @@ function cellOf(value: ReportValue): string {
   return text.length > CELL_CHARS_MAX ? `${text.slice(0, CELL_CHARS_MAX).toWellFormed()}…` : text || '-';
 }
 
-function tableOf({ records }: ReportList): string {
+/** A list whose table may be shorter than its records, which the other formats print. */
+export interface Listing extends ReportList {
+  readonly summary?: ReportList['records'];
+}
+
+function tableOf(records: ReportList['records']): string {
   const head = (records[0] ?? []).map(([name]) => name.replaceAll('_', ' '));
   const rows = records.map((record) => record.map(([, value]) => cellOf(value)));
   return `${columns(head, rows, 0).join('\n')}\n`;
 }
 
 /** Prints each list as a table. The simple format prints `ifEmpty` if they have no records. */
-export async function print(
-  context: Context,
-  ifEmpty: string,
-  first: ReportList,
-  ...more: ReportList[]
-): Promise<void> {
-  const tables = [first, ...more].filter(({ records }) => records.length > 0).map(tableOf);
+export async function print(context: Context, ifEmpty: string, first: Listing, ...more: Listing[]): Promise<void> {
+  const tables = [first, ...more]
+    .filter(({ records }) => records.length > 0)
+    .map(({ records, summary }) => tableOf(summary ?? records));
   const picture = tables.length === 0 ? `${ifEmpty}\n` : tables.join('\n');
   (await context.printer()).report({ header: undefined, ...first, more, picture });
 }

@@ -1,6 +1,7 @@
 // `kvctl ownership`.
 
 import type { GroupStatus, ResourceStatus, WorkerStatus } from '../../../../src/client/index.js';
+import { isLane, laneFor } from '../../../../src/client/recipes/ownership/lanes.js';
 import { pause } from '../../../../src/timer.js';
 import { refuse } from '../../exit.js';
 import type { ReportList, ReportRecord } from '../../output/report.js';
@@ -30,6 +31,17 @@ const resourceRecord = ({ id, state, owner, worker, load, error = '' }: Resource
   ['error', error],
 ];
 
+/** Lanes with the same state, worker and error share one row of the table. */
+function summaryOf(unowned: readonly ResourceStatus[]): ReportRecord[] {
+  const rows = Map.groupBy(unowned, ({ id, state, worker, error }) =>
+    isLane(id) ? JSON.stringify([state, worker, error]) : `/${id}`,
+  );
+  return Array.from(rows.values(), (alike) => {
+    const first = alike[0] as ResourceStatus;
+    return resourceRecord(alike.length === 1 ? first : { ...first, id: `${alike.length} lanes` });
+  });
+}
+
 const workerList = (workers: readonly WorkerStatus[]): ReportList => ({
   title: 'workers',
   records: workers.map(workerRecord),
@@ -48,14 +60,14 @@ export const status = onRecipe(async (target) => {
   const { context, name } = target;
   await requireGroup(target);
   const group = await inspect(await context.connection(), name);
-  const unowned = (await limited(context, group.resources.filter(isUnowned))).map(resourceRecord);
+  const unowned = await limited(context, group.resources.filter(isUnowned));
   const cells = (await limited(context, group.service?.cells ?? [])).map(cellRecord);
   await print(
     context,
     '',
     { title: 'groups', records: [groupRecord(name, group)] },
     workerList(group.workers),
-    { title: 'unowned', records: unowned },
+    { title: 'unowned', records: unowned.map(resourceRecord), summary: summaryOf(unowned) },
     { title: 'services', records: serviceRecords(name, group) },
     { title: 'cells', records: cells },
   );
@@ -65,9 +77,19 @@ export const status = onRecipe(async (target) => {
   if (gap !== undefined) fail(`some waiting calls may be missing: ${gap}`);
 });
 
+/** The status of each of the cells `ids` is that of its lane. */
+function cellsAmong(lanes: readonly ResourceStatus[], ids: readonly string[]): ResourceStatus[] {
+  return [...new Set(ids)].flatMap((id) => {
+    const lane = lanes.find((one) => one.id === laneFor(id));
+    return lane === undefined ? [] : { ...lane, id };
+  });
+}
+
 export const owners = onRecipe(async (target) => {
   const { context, name, rest } = target;
-  const { resources } = await read(target);
+  const { resources: all } = await read(target);
+  const namesCells = rest.length > 0 && all.some(({ id }) => isLane(id));
+  const resources = namesCells ? cellsAmong(all, rest) : all;
   const { unowned } = context.options<{ unowned: boolean }>();
   const missing = rest.filter((given) => !resources.some(({ id }) => id === given));
   if (missing.length > 0)
@@ -79,7 +101,10 @@ export const owners = onRecipe(async (target) => {
     context,
     selected.sort((a, b) => (b.load ?? 0) - (a.load ?? 0)),
   );
-  await print(context, 'No such resources.', { title: 'resources', records: shown.map(resourceRecord) });
+  const records = shown.map(
+    (one): ReportRecord => (namesCells ? [...resourceRecord(one), ['lane', laneFor(one.id)]] : resourceRecord(one)),
+  );
+  await print(context, 'No such resources.', { title: 'resources', records });
 });
 
 function workerOf({ rest }: Target): string {

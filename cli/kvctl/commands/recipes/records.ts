@@ -6,7 +6,6 @@ import {
   type CellStatus,
   type InspectedGroup,
   unhealthyCells,
-  unreadCells,
 } from '../../../../src/client/recipes/service/status/status.js';
 import { imbalanceOf } from '../../../../src/client/recipes/status/balance.js';
 import type { ReportRecord, ReportValue } from '../../output/report.js';
@@ -44,11 +43,7 @@ const callColumns = ({ waiting, oldestMs, failures, deadLetters }: CallFigures):
 const READ_TOTALS: ReadonlySet<string> = new Set(['unhealthy_cells', 'waiting', 'oldest_seconds', 'dead_letters']);
 
 /** Why the totals of the group's service are unknown. Undefined if they are known, or if it has no service. */
-export function gapOf({ service, resources }: InspectedGroup): string | undefined {
-  if (service === undefined) return undefined;
-  const unread = unreadCells(resources);
-  return service.error ?? (unread > 0 ? `${unread} cells have no owner to report them, and were not read` : undefined);
-}
+export const gapOf = ({ service }: InspectedGroup): string | undefined => service?.error;
 
 /** Empty for a group without a service. */
 export function serviceRecords(name: string, group: InspectedGroup): ReportRecord[] {

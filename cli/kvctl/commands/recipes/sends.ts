@@ -1,29 +1,35 @@
 // The commands of `kvctl service` that list sends and timers, and retry or discard the dead letters among them.
 
-import type { SendStatus, Service } from '../../../../src/client/index.js';
-import { Layout } from '../../../../src/client/recipes/ownership/layout.js';
-import { readInPortions } from '../../../../src/client/recipes/service/status/probe.js';
+import { prefixRange, type SendStatus } from '../../../../src/client/index.js';
+import { resourceId } from '../../../../src/client/recipes/ownership/context.js';
+import { LANES } from '../../../../src/client/recipes/ownership/lanes.js';
+import { CellSends } from '../../../../src/client/recipes/service/caller/dead-letters.js';
+import { laneKeysOf } from '../../../../src/client/recipes/service/stored/keys.js';
 import { SEND_ATTEMPTS_MAX } from '../../../../src/client/recipes/service/stored/sends.js';
-import { readerOf } from '../../../../src/client/recipes/shared/connection-reader.js';
-import { folder } from '../../../../src/client/recipes/shared/reader.js';
+import { textAfter } from '../../../../src/client/recipes/shared/reader.js';
 import { refuse } from '../../exit.js';
 import type { ReportRecord } from '../../output/report.js';
 import type { Run } from '../../syntax/command-spec.js';
-import { changeEach, limited, onRecipe, print, printCount, requireGroup, type Target } from './command.js';
+import { changeEach, limited, onRecipe, print, printCount } from './command.js';
 import { cellOf } from './service.js';
+import { openService, type ServiceAccess } from './service-access.js';
 
-/** These commands run no method, so they need none. */
-const serviceOf = ({ client, name }: Target): Service => client.ownership.group(name).service({ methods: {} });
+const PAGE_KEYS = 1_000;
 
-/** The cells that have sends or timers. Such a cell is always in its group. */
-async function cellsWithSends({ context, client, name }: Target): Promise<string[]> {
-  const layout = new Layout(name);
-  const cells = (await client.ownership.group(name).resources()).map(({ id }) => id);
-  const ranges = cells
-    .flatMap((cell) => [layout.sends(cell), layout.timers(cell)])
-    .map((prefix) => folder(prefix, { countOnly: true }));
-  const pages = await readInPortions(readerOf(await context.connection(), {}), ranges);
-  return cells.filter((_, i) => pages.slice(2 * i, 2 * i + 2).some(({ count }) => count > 0));
+/** Sorted by their names. It reads only keys, and skips the rest of the cell with which a page ends. */
+async function cellsWithDeadLetters({ kv, layout }: ServiceAccess): Promise<string[]> {
+  const cells = new Set<string>();
+  for (const lane of LANES) {
+    const { dead } = laneKeysOf(layout, lane);
+    const { key, rangeEnd } = prefixRange(dead);
+    for (let from: Uint8Array | undefined = key; from !== undefined;) {
+      const { kvs, more } = await kv.range(from, rangeEnd, { keysOnly: true, limit: PAGE_KEYS });
+      const found: string[] = kvs.map((one) => textAfter(dead, one.key).split('/', 1)[0] as string);
+      for (const cell of found) cells.add(cell);
+      from = more ? prefixRange(`${dead}${found.at(-1)}/`).rangeEnd : undefined;
+    }
+  }
+  return [...cells].filter(resourceId.accepts).sort();
 }
 
 /** A delay may end after the last time that a date can hold. */
@@ -33,15 +39,12 @@ const inputText = (input: unknown): string => JSON.stringify(input) ?? '';
 const listing = (kind: SendStatus['kind']): Run =>
   onRecipe(async (target) => {
     const cell = cellOf(target);
+    const stored = new CellSends(await openService(target), cell, {});
     async function* all(): AsyncGenerator<ReportRecord> {
-      for await (const one of serviceOf(target).sends(cell)) {
-        const { id, state, method, dueMs, failures, error = '', input } = one;
-        if (one.kind === kind)
-          yield Object.entries({ id, state, method, due: timeText(dueMs), failures, error, input: inputText(input) });
-      }
+      for await (const { id, state, method, dueMs, failures, error = '', input } of stored.list([kind]))
+        yield Object.entries({ id, state, method, due: timeText(dueMs), failures, error, input: inputText(input) });
     }
     const records = await limited(target.context, all());
-    if (records.length === 0) await requireGroup(target);
     await print(target.context, `No ${kind}s.`, { title: `${kind}s`, records });
   });
 
@@ -49,22 +52,23 @@ export const sends = listing('send');
 export const timers = listing('timer');
 
 export const dead = onRecipe(async (target) => {
-  const cells = target.rest.length > 0 ? [cellOf(target)] : await cellsWithSends(target);
-  const service = serviceOf(target);
+  const given = target.rest.length > 0 ? cellOf(target) : undefined;
+  const access = await openService(target);
+  const cells = given === undefined ? await cellsWithDeadLetters(access) : [given];
   async function* all(): AsyncGenerator<ReportRecord> {
     for (const cell of cells)
-      for await (const { id, method, failures, error = '', input } of service.deadLetters(cell))
+      for await (const { id, method, failures, error = '', input } of new CellSends(access, cell, {}).deadLetters())
         yield Object.entries({ cell, id, method, failures, error, input: inputText(input) });
   }
   const records = await limited(target.context, all());
-  if (records.length === 0) await requireGroup(target);
   await print(target.context, 'No dead letters.', { title: 'dead_letters', records });
 });
 
-/** The sends and timers of a cell that have attempts left, by their IDs, with what they are doing. */
-async function liveSends(service: Service, cell: string): Promise<Map<string, string>> {
+/** Those of `ids` that name a send or a timer with attempts left, with what they are doing. */
+async function liveSends(stored: CellSends, ids: ReadonlySet<string>): Promise<Map<string, string>> {
   const live = new Map<string, string>();
-  for await (const { id, state, failures } of service.sends(cell)) {
+  for await (const { id, state, failures } of stored.list()) {
+    if (!ids.has(id)) continue;
     if (state === 'pending') live.set(id, 'it is still waiting to run');
     if (state === 'retrying')
       live.set(id, `it is still retrying, and has used ${failures} of ${SEND_ATTEMPTS_MAX} attempts`);
@@ -76,25 +80,25 @@ const onDeadLetters = (done: string, remedy: 'requeue' | 'discard'): Run =>
   onRecipe(async (target) => {
     const { context, name, rest } = target;
     const { all, allCells } = context.options<{ all: boolean; allCells: boolean }>();
-    const service = serviceOf(target);
     const ids = rest.slice(1);
     if (allCells && rest.length > 0) refuse('give a cell or --all-cells, but not both');
     const cell = allCells ? undefined : cellOf(target);
     if (all && ids.length > 0) refuse('give IDs or --all, but not both');
     if (!all && !allCells && ids.length === 0) refuse('give IDs or --all after the cell');
-    await requireGroup(target);
+    const access = await openService(target);
     if (cell !== undefined && !all) {
+      const stored = new CellSends(access, cell, {});
       let live: Map<string, string> | undefined;
       const explain = async (id: string): Promise<string | undefined> => {
-        live ??= await liveSends(service, cell);
+        live ??= await liveSends(stored, new Set(ids));
         return live.get(id);
       };
-      const change = { done, expected: 'a dead letter', apply: (id: string) => service[remedy](cell, id), explain };
+      const change = { done, expected: 'a dead letter', apply: (id: string) => stored.applyTo(id, remedy), explain };
       return changeEach({ ...target, name: `${name}/${cell}`, rest: ids }, change);
     }
     let count = 0;
-    for (const one of cell === undefined ? await cellsWithSends(target) : [cell])
-      count += await service[`${remedy}All`](one);
+    for (const one of cell === undefined ? await cellsWithDeadLetters(access) : [cell])
+      count += await new CellSends(access, one, {}).applyToAll(remedy);
     await printCount(context, count, done);
   });
 

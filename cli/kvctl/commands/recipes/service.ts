@@ -3,10 +3,11 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { type Client, MethodError, RpcError } from '../../../../src/client/index.js';
 import { resourceId } from '../../../../src/client/recipes/ownership/context.js';
-import { Layout } from '../../../../src/client/recipes/ownership/layout.js';
-import { type CellKeys, keysOf, objectOf } from '../../../../src/client/recipes/service/stored/results.js';
 import { serviceCallOptions } from '../../../../src/client/recipes/service/caller/request.js';
-import { callNameOf, decodeSend, type StoredSend } from '../../../../src/client/recipes/service/stored/sends.js';
+import { type CellKeys, keysOf, splitName } from '../../../../src/client/recipes/service/stored/keys.js';
+import { objectOf } from '../../../../src/client/recipes/service/stored/results.js';
+import { decodeSend, parseSendKey, type SendKind } from '../../../../src/client/recipes/service/stored/sends.js';
+import { revisionOfSend } from '../../../../src/client/recipes/service/stored/stamps.js';
 import { readerOf } from '../../../../src/client/recipes/shared/connection-reader.js';
 import { ageMsOf, textAfter, utf8 } from '../../../../src/client/recipes/shared/reader.js';
 import { escapeControlCharacters } from '../../../../src/terminal-text.js';
@@ -14,9 +15,11 @@ import { Exit, ExitError, refuse } from '../../exit.js';
 import type { ReportRecord } from '../../output/report.js';
 import { untilInterrupted } from '../../process/signals.js';
 import { inputText, readStdin } from '../../syntax/input.js';
+import { listLimit } from '../../syntax/list-limit.js';
 import { fromUtf8, toUtf8 } from '../../text.js';
 import { limited, onRecipe, print, printCount, requireGroup, type Target } from './command.js';
 import { seconds } from './records.js';
+import { openService } from './service-access.js';
 
 /** After those of etcdctl and the doctor. Any other failure says nothing about the call's effect. */
 const EXIT_METHOD_THREW = 8;
@@ -25,12 +28,6 @@ const EXIT_RETRYABLE = 9;
 export function cellOf({ rest: [cell] }: Target): string {
   if (cell === undefined) refuse('the cell is missing; give its ID after the group');
   return resourceId.accepts(cell) ? cell : refuse(`the cell must be ${resourceId.takes}`);
-}
-
-/** Divides `NAME/ID`. */
-function split(path: string): [name: string, id: string] {
-  const [name = '', ...id] = path.split('/');
-  return [name, id.join('/')];
 }
 
 function inputOf(given: string | undefined): unknown {
@@ -63,7 +60,7 @@ async function invoke(target: Target, how: 'at' | 'send'): Promise<unknown> {
   const input = inputOf(given);
   const { id, timeout: timeoutMs } = context.options<{ id: string; timeout: number }>();
   if (!serviceCallOptions.timeoutMs.accepts(timeoutMs)) refuse('--timeout must be above 0 and at most 2m');
-  // A call adds its cell, which would stay in a misspelled group.
+  // A send would stay in a misspelled group.
   await requireGroup(target);
   try {
     // A caller needs only the method's name.
@@ -94,25 +91,25 @@ export const call = onRecipe(async (target) => {
 });
 
 export const state = onRecipe(async (target) => {
-  const { context, client, name, rest } = target;
-  const keys = keysOf(new Layout(name), cellOf(target));
+  const { context, client, rest } = target;
+  const cell = cellOf(target);
+  const keys = keysOf((await openService(target)).layout, cell);
   const [, only] = rest;
   async function* values(): AsyncGenerator<ReportRecord> {
     for (const kind of ['state', 'stored'] as const)
       for await (const { key, value } of client.kv.scan(keys[kind] + (only === undefined ? '' : `${only}/`))) {
-        const [collection, id] = split(textAfter(keys[kind], key));
+        const [collection, id] = splitName(textAfter(keys[kind], key));
         // The key without an ID only marks deletions.
         if (id !== '') yield Object.entries({ collection, kind, id, value: utf8(value) });
       }
   }
   const records = await limited(context, values());
-  if (records.length === 0) await requireGroup(target);
   await print(context, 'No values.', { title: 'values', records });
 });
 
 /** A call, or a send or a timer that is due. Thousands of large inputs may wait, so `kv` has no value. */
 interface Waiting {
-  readonly kind: 'call' | StoredSend['kind'];
+  readonly kind: 'call' | SendKind;
   /** `METHOD/ID` */
   readonly name: string;
   readonly kv: KeyValue;
@@ -121,35 +118,48 @@ interface Waiting {
   readonly dueMs?: number | undefined;
 }
 
-async function* waitingIn({ kv: store }: Client, keys: CellKeys, revision: number): AsyncGenerator<Waiting> {
+/** A view of the key would retain the whole response. */
+const withoutValue = (kv: KeyValue): KeyValue => ({ ...kv, key: Uint8Array.from(kv.key), value: new Uint8Array() });
+
+/** The keys of sends are in their order, so it reads no more of a backlog than `limit` needs. 0 is no limit. */
+async function* waitingIn(
+  { kv: store }: Client,
+  keys: CellKeys,
+  revision: number,
+  limit: number,
+): AsyncGenerator<Waiting> {
   const nowMs = Date.now();
   for await (const kv of store.scan(keys.calls, { keysOnly: true, revision }))
     yield { kind: 'call', name: textAfter(keys.calls, kv.key), kv, place: [kv.createRevision, 0] };
-  for (const kind of ['send', 'timer'] as const) {
-    const prefix = keys[`${kind}s`];
-    for await (const stored of store.scan(prefix, { revision })) {
-      const send = decodeSend(kind, stored, Buffer.byteLength(prefix));
-      const { failed, dueMs, order = 0 } = send.record;
-      if (failed === true || (dueMs !== undefined && dueMs > nowMs)) continue;
-      // A view of the key would retain the whole response.
-      const kv = { ...stored, key: Uint8Array.from(stored.key), value: new Uint8Array() };
-      yield { kind, name: utf8(callNameOf(send)), kv, place: [kv.modRevision, order], dueMs };
-    }
+  let sends = 0;
+  for await (const kv of store.scan(keys.sends, { keysOnly: true, revision })) {
+    const { stamp, method, id } = parseSendKey(textAfter(keys.sends, kv.key));
+    yield { kind: 'send', name: `${method}/${id}`, kv, place: [revisionOfSend(stamp, kv.modRevision), 0] };
+    if (limit > 0 && ++sends > limit) break;
   }
+  for (const [kind, prefix] of [
+    ['send', keys.retries],
+    ['timer', keys.timers],
+  ] as const)
+    for await (const kv of store.scan(prefix, { revision })) {
+      const { dueMs, order = 0 } = decodeSend(kind, kv.value);
+      if (dueMs !== undefined && dueMs > nowMs) continue;
+      yield { kind, name: textAfter(prefix, kv.key), kv: withoutValue(kv), place: [kv.modRevision, order], dueMs };
+    }
 }
 
 export const waiting = onRecipe(async (target) => {
-  const { context, client, name } = target;
-  const keys = keysOf(new Layout(name), cellOf(target));
+  const { context, client } = target;
+  const cell = cellOf(target);
+  const keys = keysOf((await openService(target)).layout, cell);
   const reader = readerOf(await context.connection(), {});
   const all: Waiting[] = [];
   const revision = (await client.kv.prefix(keys.calls, { keysOnly: true, limit: 1 })).header?.revision ?? 0;
-  for await (const one of waitingIn(client, keys, revision)) all.push(one);
-  if (all.length === 0) await requireGroup(target);
+  for await (const one of waitingIn(client, keys, revision, listLimit(context))) all.push(one);
   all.sort((a, b) => a.place[0] - b.place[0] || a.place[1] - b.place[1]);
   const records: ReportRecord[] = [];
   for (const { kind, name: path, kv, dueMs } of await limited(context, all)) {
-    const [method, id] = split(path);
+    const [method, id] = splitName(path);
     const { value } = (await client.kv.get(kv.key, { revision })) ?? kv;
     const stored = objectOf<{ input?: unknown }>(value);
     const input = stored === undefined ? utf8(value) : (JSON.stringify(stored.input) ?? '');

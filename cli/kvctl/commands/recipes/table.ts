@@ -63,9 +63,11 @@ const COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: 'ownership owners',
-    usage: 'ownership owners <group> [<resource>...] [flags]',
+    usage: 'ownership owners <group> [<resource or cell>...] [flags]',
     args: 'any',
     summary: 'Lists resources with their owners, fencing tokens and loads, the highest load first',
+    description:
+      'The resources of a service are its 64 lanes. A given cell is shown with the owner, the token and the load of its lane.',
     examples: ['kvctl ownership owners cells --limit=10', 'kvctl ownership owners cells --unowned'],
     flags: [LIMIT, switchFlag('unowned', 'list only the resources without an owner')],
     load: async () => (await ownership()).owners,
@@ -78,7 +80,8 @@ const COMMANDS: readonly CommandSpec[] = [
     description: [
       "The imbalance is the highest load of a worker divided by that worker's fair share.",
       'For a service it also lists the cells with waiting calls, dead letters, or failures in the last minute, the worst first.',
-      'If the waiting calls cannot all be read, their totals are "unknown" and the exit code is 1.',
+      'Of many such cells it lists only some, but the totals of waiting calls and dead letters cover all. It also shows the',
+      'progress of a migration. If the waiting calls cannot be read, their totals are "unknown" and the exit code is 1.',
     ].join('\n'),
     examples: ['kvctl ownership status cells'],
     flags: [LIMIT],

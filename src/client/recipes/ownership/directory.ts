@@ -11,6 +11,7 @@ import { quoted, type Sync, SyncTracker } from '../../base/sync.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { type CacheChange, type CacheOptions, NearCache } from '../../watch/near-cache.js';
 import type { GroupAccess } from './context.js';
+import { LANES, laneFor } from './lanes.js';
 import {
   checkWorkers,
   decodeProgress,
@@ -28,7 +29,11 @@ export interface OwnerWaitOptions extends CallOptions {
 
 const waitOptions: Fields<OwnerWaitOptions> = { ...callOptions, afterToken: wholeNumber };
 
-/** The owners of a group's resources. While the store is unreachable, it keeps the last known owners, and `sync` says so. */
+/**
+ * The owners of a group's resources. While the store is unreachable, it keeps the last known owners, and `sync` says so.
+ *
+ * The resources of a service are its lanes, and the owner of a cell is that of its lane.
+ */
 export class OwnerDirectory implements Disposable {
   readonly #access: GroupAccess;
   readonly #closing = new AbortController();
@@ -41,6 +46,8 @@ export class OwnerDirectory implements Disposable {
   readonly #assigned = new Map<string, Set<string>>();
   readonly #owners = new Map<string, Owner>();
   readonly #listeners = new Set<(ids: readonly string[]) => void>();
+  /** Whether a worker of a service has been assigned a lane. */
+  #hasLanes = false;
 
   private constructor(access: GroupAccess, onError: CacheOptions['onError']) {
     this.#access = access;
@@ -95,7 +102,7 @@ export class OwnerDirectory implements Disposable {
   /** Returns the owner without sending a request, or undefined while the resource has none or is being handed over. */
   lookup(id: string): Owner | undefined {
     check('id', id, text);
-    return this.#owners.get(id);
+    return this.#owners.get(this.#hasLanes ? laneFor(id) : id);
   }
 
   /**
@@ -109,7 +116,7 @@ export class OwnerDirectory implements Disposable {
     let stop = (): void => {};
     const found = new Promise<Owner>((resolve) => {
       const look = (): void => {
-        const owner = this.#owners.get(id);
+        const owner = this.lookup(id);
         if (owner !== undefined && owner.token > afterToken) resolve(owner);
       };
       stop = this.onChange(look);
@@ -122,7 +129,11 @@ export class OwnerDirectory implements Disposable {
     ).finally(stop);
   }
 
-  /** Calls `fn` with the IDs of the resources whose owners have changed. Returns a function that unsubscribes. */
+  /**
+   * Calls `fn` with the IDs of the resources whose owners have changed. Returns a function that unsubscribes.
+   *
+   * For a service these are lanes, so look up the cells that concern you again.
+   */
   onChange(fn: (ids: readonly string[]) => void): () => void {
     check('fn', fn, callback);
     this.#listeners.add(fn);
@@ -145,7 +156,13 @@ export class OwnerDirectory implements Disposable {
       }
     }
     for (const worker of workers) for (const id of this.#assigned.get(worker) ?? []) resources.add(id);
+    this.#hasLanes = LANES.some((lane) => this.#isAssignedToService(lane));
     this.#review([...resources]);
+  }
+
+  #isAssignedToService(id: string): boolean {
+    const workers = this.#assignments.get(id)?.keys();
+    return workers?.some((worker) => this.#workers.get(worker)?.service !== undefined) ?? false;
   }
 
   #setAssignment(worker: string, id: string, progress: Progress | undefined): void {

@@ -14,6 +14,9 @@ const LANE_IDS: ReadonlySet<string> = new Set(LANES);
 
 export const isLane = (resource: string): boolean => LANE_IDS.has(resource);
 
+/** The resource whose owner serves `id` in a group that has a service. `id` is a cell, or already a lane. */
+export const laneFor = (id: string): string => (isLane(id) ? id : laneOf(id));
+
 /** The hash is FNV-1a over the name's UTF-16 code units, and a last mix that spreads names which differ in one character. */
 export function laneOf(cell: string): string {
   let hash = 0x811c9dc5;

@@ -9,6 +9,7 @@
 //   NAME/.group/homes/RESOURCE            the worker that gets the resource back after a restart
 //   NAME/.group/drained/WORKER            drains the workers with this name, which is percent-encoded
 //   NAME/.group/plan                      rewritten with every change of the assignments
+//   NAME/.group/format                    exists if the group has a service, whose lanes are then its resources
 //   NAME/RESOURCE/owner                   the owner's name, under its lease; the create revision is the fencing token
 // With the routing rule `NAME/ +1`, the group's keys share one partition, and each owner key shares one with the other
 // keys of its resource.
@@ -40,6 +41,7 @@ export class Layout {
   readonly assignments: string;
   readonly plan: string;
   readonly callReports: string;
+  readonly format: string;
   readonly name: string;
   readonly #groupBytes: number;
 
@@ -51,6 +53,7 @@ export class Layout {
     this.assignments = `${this.group}assigned/`;
     this.plan = `${this.group}plan`;
     this.callReports = `${this.group}reports/`;
+    this.format = `${this.group}format`;
     this.#groupBytes = new TextEncoder().encode(this.group).length;
   }
 
@@ -84,21 +87,6 @@ export class Layout {
     return this.callReports + worker;
   }
 
-  /** The prefix of the waiting calls of a resource that is the cell of a service. */
-  calls(resource: string): string {
-    return `${this.owner(resource)}/calls/`;
-  }
-
-  /** The prefix of a cell's sends. */
-  sends(resource: string): string {
-    return `${this.owner(resource)}/sends/`;
-  }
-
-  /** The prefix of a cell's timers. */
-  timers(resource: string): string {
-    return `${this.owner(resource)}/timers/`;
-  }
-
   home(resource: string): string {
     return `${this.group}homes/${resource}`;
   }
@@ -113,7 +101,7 @@ export class Layout {
     return any?.kind === 'worker' || any?.kind === 'resource' || any?.kind === 'assignment' ? any : undefined;
   }
 
-  /** Parses a key under `group`. Returns undefined for a service's reports, and for keys that the recipe does not write. */
+  /** Parses a key under `group`. Returns undefined for a service's reports and format, and for keys that the recipe does not write. */
   parseAny(key: Uint8Array): AnyGroupKey | undefined {
     const [kind, first, second, ...rest] = utf8(key.subarray(this.#groupBytes)).split('/');
     if (kind === 'plan' && first === undefined) return { kind };

@@ -1,6 +1,6 @@
 // Balanced ownership: the workers of a group share a changing set of resources. See docs/design/recipes.md.
 
-import { afterEffect } from '../../../errors.js';
+import { afterEffect, errors } from '../../../errors.js';
 import {
   check,
   checkOptions,
@@ -13,6 +13,7 @@ import {
 } from '../../base/arguments.js';
 import { withToJson } from '../../base/json.js';
 import { NESTED_PER_TXN_MAX, WRITES_PER_TXN_MAX } from '../../base/limits.js';
+import { sharingTimeout } from '../../base/serial.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import type { Kv } from '../../kv/kv.js';
@@ -25,6 +26,7 @@ import { readerOf } from '../shared/connection-reader.js';
 import { type GroupAccess, resourceId } from './context.js';
 import { OwnerDirectory } from './directory.js';
 import { type JoinOptions, joinGroup, weight } from './join.js';
+import { laneFor } from './lanes.js';
 import { Layout } from './layout.js';
 import type { OwnedResource } from './owned.js';
 import { decodeTraits, decodeWorker } from './records.js';
@@ -140,7 +142,7 @@ export class OwnershipGroup {
     return joinGroup(this.#access, this.#closed, options, run);
   }
 
-  /** Defines a service whose cells are the resources of this group. It sends no request. Owners and callers use the same definition. */
+  /** Defines a service, whose lanes become the resources of this group. It sends no request. Owners and callers use the same definition. */
   service<M, State extends Schemas = Record<never, never>, Stored extends Schemas = Record<never, never>, Q = unknown>(
     definition: ServiceDefinition<State, Stored, M, Q>,
   ): Service<State & Stored, M, Q> {
@@ -188,15 +190,28 @@ export class OwnershipGroup {
     return OwnerRouter.open(this.#access, options, this.#closed);
   }
 
-  /** Reads the name and fencing token of a resource's owner. Resolves to undefined while it has none. */
+  /** Reads the name and fencing token of the owner of a resource, or of a cell's lane. Resolves to undefined while it has none. */
   async ownerOf(id: string, options: CallOptions = {}): Promise<{ name: string; token: number } | undefined> {
     check('id', id, resourceId);
     checkOptions(options, callOptions);
-    const owner = await this.#access.kv.get(this.#access.layout.owner(id), options);
+    const { connection, kv, layout } = this.#access;
+    const remaining = sharingTimeout(connection.environment, options);
+    const resource = (await this.#hasService(options)) ? laneFor(id) : id;
+    const owner = await kv.get(layout.owner(resource), remaining());
     return owner && { name: Buffer.from(owner.value).toString(), token: owner.createRevision };
   }
 
-  /** Lists the resources, ordered by ID. An empty zone means none. */
+  /** The users of a service may read its whole group. Those of other groups may have access to only one resource. */
+  async #hasService(options: CallOptions): Promise<boolean> {
+    try {
+      return (await this.#access.kv.get(this.#access.layout.format, options)) !== undefined;
+    } catch (error) {
+      if (errors.permissionDenied.is(error)) return false;
+      throw error;
+    }
+  }
+
+  /** Lists the resources, ordered by ID. Those of a service are its lanes. An empty zone means none. */
   async resources(options: CallOptions = {}): Promise<Required<ResourceSpec>[]> {
     checkOptions(options, callOptions);
     const { kv, layout } = this.#access;

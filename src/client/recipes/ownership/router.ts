@@ -12,6 +12,7 @@ import { type CallOptions, callOptions } from '../../connection/options.js';
 import { type CacheOptions, cacheOptions } from '../../watch/near-cache.js';
 import type { GroupAccess } from './context.js';
 import { OwnerDirectory } from './directory.js';
+import { isLane, laneFor } from './lanes.js';
 import type { Owner } from './status.js';
 import { SEND_TIMEOUT_MS_DEFAULT } from './timeouts.js';
 
@@ -70,9 +71,15 @@ export class OwnerRouter implements Disposable {
     this.#requestsMax = requestsMax;
     if (directory.sync.state === 'closed') this.close();
     directory.sync.onChange(({ state }) => state === 'closed' && this.close());
-    directory.onChange((ids) => {
-      for (const id of ids) for (const listener of [...(this.#pending.get(id)?.listeners ?? [])]) listener();
-    });
+    directory.onChange((ids) => this.#wake(ids));
+  }
+
+  /** Tells the requests for these resources, and for the cells of those that are lanes, that their owner has changed. */
+  #wake(ids: readonly string[]): void {
+    const lanes = new Set(ids.filter(isLane));
+    const cells = lanes.size === 0 ? [] : this.#pending.keys().filter((id) => lanes.has(laneFor(id)));
+    for (const id of new Set([...ids, ...cells]))
+      for (const listener of [...(this.#pending.get(id)?.listeners ?? [])]) listener();
   }
 
   /**
@@ -93,7 +100,7 @@ export class OwnerRouter implements Disposable {
 
   /**
    * Calls `deliver` with the resource's owner, and resolves to its result. While the resource has no owner, the request
-   * waits. If `deliver` throws, or the owner is replaced before it responds, the request is repeated.
+   * waits. If `deliver` throws, or the owner is replaced before it responds, the request is repeated. For a service, `id` is a cell.
    *
    * Rejects with DEADLINE_EXCEEDED after `timeoutMs` (default: 30,000), whose `cause` is the last error of `deliver`; with
    * the reason of `signal`; and with CANCELLED if the router is closed. An owner may then still handle the request.

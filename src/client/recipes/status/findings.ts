@@ -4,6 +4,7 @@
 
 import { errors } from '../../../errors.js';
 import { type OutboxStatus, readOutbox } from '../outbox/status.js';
+import { isLane } from '../ownership/lanes.js';
 import { Layout } from '../ownership/layout.js';
 import { type QueueStatus, readQueue } from '../queue/status.js';
 import { readSagas, type SagaSummary } from '../saga/status.js';
@@ -82,7 +83,7 @@ function* checkService(name: string, service: ServiceStatus): Generator<RecipeFi
       summary: `Calls wait too long or fail in ${count(unhealthy.length, 'cell')} of the service ${name}.`,
       cause: unhealthy.slice(0, CELLS_NAMED).map(troubleOf).join(' '),
       action:
-        "Run kvctl ownership status and kvctl service waiting. Restart a blocked worker, upgrade one that ignores sends and timers, speed up the method, or divide the cell. After crashes, read the workers' logs. After failed retries, read the errors with kvctl service sends and kvctl service timers.",
+        "Run kvctl ownership status and kvctl service waiting. Restart a blocked worker, speed up the method, or divide the cell. After crashes, read the workers' logs. After failed retries, read the errors with kvctl service sends and kvctl service timers.",
     };
   if (service.total.deadLetters > 0)
     yield {
@@ -108,15 +109,22 @@ function* checkService(name: string, service: ServiceStatus): Generator<RecipeFi
     };
 }
 
+/** No move helps if every worker has at most one resource. A service has its lanes even if they are idle, so those do not count. */
+function mayMoveHelp({ resources, workers }: InspectedGroup): boolean {
+  const idle = resources.filter(({ id, load }) => isLane(id) && load === 0);
+  return workers.some(({ name, resources }) => resources - idle.filter(({ owner }) => owner?.name === name).length > 1);
+}
+
 function* checkGroup(name: string, group: InspectedGroup): Generator<RecipeFinding> {
   const { resources, workers, unowned } = group;
   const states = [...new Set(resources.map(({ state }) => state))].filter((state) => state !== 'owned');
+  const noun = unowned.every(isLane) ? 'lane' : 'resource';
   if (unowned.length > 0)
     yield {
       check: 'resources-unowned',
       severity: states.every((state) => state === 'acquiring' || state === 'reserved') ? 'NOTE' : 'CRITICAL',
-      summary: `The ownership group ${name} has ${count(unowned.length, 'resource')} without an owner.`,
-      cause: `The group has ${count(workers.length, 'worker')}, and these resources are ${states.join(' or ')}.`,
+      summary: `The ownership group ${name} has ${count(unowned.length, noun)} without an owner.`,
+      cause: `The group has ${count(workers.length, 'worker')}, and these ${noun}s are ${states.join(' or ')}.`,
       action:
         'Run kvctl ownership status. Start or undrain workers, fix failing handlers, or delete foreign owner keys.',
     };
@@ -124,8 +132,7 @@ function* checkGroup(name: string, group: InspectedGroup): Generator<RecipeFindi
   if (imbalance > IMBALANCE_WARNING)
     yield {
       check: 'owners-unbalanced',
-      // No move helps if every worker has at most one resource.
-      severity: workers.some((worker) => worker.resources > 1) ? 'WARNING' : 'NOTE',
+      severity: mayMoveHelp(group) ? 'WARNING' : 'NOTE',
       summary: `A worker of the ownership group ${name} has ${imbalance.toFixed(1)} times its share of the load.`,
       cause:
         "One resource exceeds a worker's share, the other workers are at their caps, or resources are still moving.",

@@ -2,6 +2,7 @@
 // search is bounded, and reports what it has left out. Keys are byte strings here, with one character for each byte.
 
 import { CONSUMER, MESSAGES } from '../outbox/status.js';
+import { LANES } from '../ownership/lanes.js';
 import { GROUP_SEGMENT } from '../ownership/layout.js';
 import { ACTIVE, CLAIM, DATA, DEAD, HELD, IDS, NAMES, READY, SCHEDULED, WAITING } from '../queue/stored.js';
 import { OVERDUE, RECORDS, STUCK, TOMBSTONES } from '../saga/progress.js';
@@ -34,7 +35,7 @@ const JOBS = [ACTIVE, CLAIM, DATA, DEAD, READY, SCHEDULED];
 
 /** The folders that a recipe has under its name. Other recipes may lie between them, so only these are passed over. */
 const FOLDERS: Readonly<Record<Recipe['kind'], readonly string[]>> = {
-  ownership: [GROUP_SEGMENT],
+  ownership: [GROUP_SEGMENT, ...LANES],
   queue: [...JOBS, WAITING, IDS, HELD, NAMES],
   outbox: [MESSAGES, CONSUMER],
   saga: [...JOBS, WAITING, OVERDUE, RECORDS, STUCK, TOMBSTONES],
@@ -42,7 +43,9 @@ const FOLDERS: Readonly<Record<Recipe['kind'], readonly string[]>> = {
 
 /** The first group of each pattern is the recipe's name. */
 const SHAPES: readonly (readonly [Recipe['kind'], RegExp])[] = [
-  ['ownership', after(`\\${GROUP_SEGMENT}/(?:plan|(?:assigned|drained|resources|workers)/.+)`)],
+  ['ownership', after(`\\${GROUP_SEGMENT}/(?:plan|format|(?:assigned|drained|resources|workers)/.+)`)],
+  // A service that has never had a worker may have only its calls and sends.
+  ['ownership', after(`(?:${LANES.join('|').replaceAll('.', '\\.')})/owner/(?:calls|sends)/.+`)],
   ['queue', after(`(?:${JOBS.join('|')})/${ID}|${WAITING}/${UNIQUE}`)],
   ['outbox', after(`${MESSAGES}/${ID}|${CONSUMER}/[0-9a-f]{8,16}`)],
   ['saga', after(`${RECORDS}/.+|${TOMBSTONES}/`)],
@@ -52,6 +55,12 @@ const textOf = (bytes: Uint8Array): string => Array.from(bytes, (byte) => String
 const bytesOf = (text: string): Uint8Array => Uint8Array.from(text, (char) => char.charCodeAt(0));
 /** The first key after a folder. */
 const endOf = (prefix: string): string => `${prefix.slice(0, -1)}0`;
+
+/** The lanes of a service are passed over together, because each could take a read of its own. */
+function lastOfRow(known: string): string {
+  const lane = LANES.find((one) => known.endsWith(`/${one}/`));
+  return lane === undefined ? known : `${known.slice(0, -lane.length - 1)}${LANES.at(-1)}/`;
+}
 
 function nameOf(text: string): string | undefined {
   try {
@@ -85,7 +94,7 @@ class Search {
   async visit(key: string): Promise<string> {
     if (this.#knownFolderOf(key) === undefined) await this.#identify(key);
     const known = this.#knownFolderOf(key);
-    if (known !== undefined) return endOf(known);
+    if (known !== undefined) return endOf(lastOfRow(known));
     const barren = this.#barrenFolderOf(key);
     if (barren === undefined) return `${key}\0`;
     this.skipped.push(barren);

@@ -1,22 +1,28 @@
 // What an operator does with the sends and timers of a cell: list them, and requeue or discard those that have failed.
 
+import type { KeyValue } from '../../../../../proto/gen/kv.js';
 import { type RequestOpInit, SpaceReserve } from '../../../../../proto/gen/rpc.js';
 import { afterEffect } from '../../../../errors.js';
 import { check, checkOptions, nonEmptyText } from '../../../base/arguments.js';
+import { wallMs } from '../../../base/environment.js';
 import { NESTED_PER_TXN_MAX } from '../../../base/limits.js';
+import { uniqueId } from '../../../base/random.js';
 import { sharingTimeout } from '../../../base/serial.js';
 import { type CallOptions, callOptions } from '../../../connection/options.js';
 import { op, when } from '../../../kv/txn.js';
 import { type GroupAccess, resourceId } from '../../ownership/context.js';
 import { commitOnce } from '../../shared/commits.js';
-import { textAfter, utf8 } from '../../shared/reader.js';
+import { textAfter } from '../../shared/reader.js';
 import { entriesUnder } from '../../shared/space.js';
-import { wakeCell } from '../idle.js';
-import { type CellKeys, keysOf } from '../stored/results.js';
-import { callNameOf, decodeSend, encodeSend, type StoredSend } from '../stored/sends.js';
+import type { UpgradeGate } from '../migration/upgrade.js';
+import { type CellKeys, keysOf, splitName } from '../stored/keys.js';
+import { decodeSend, encodeSend, parseSendKey, type SendKind, type SendRecord } from '../stored/sends.js';
 
 /** A request takes no more dead letters beyond this size. The default limit of a request is 1.5 MiB. */
 const REQUEST_BYTES_MAX = 512 * 1024;
+/** The operations on one dead letter name it this often. */
+const KEYS_PER_LETTER = 4;
+const KINDS: readonly SendKind[] = ['send', 'timer'];
 
 /** A send or a timer that has not taken effect. */
 export interface SendStatus {
@@ -38,105 +44,129 @@ export interface SendStatus {
 
 type Remedy = 'requeue' | 'discard';
 
-const isDead = ({ record }: StoredSend): boolean => record.failed === true;
+/** A stored send or timer. */
+interface Entry {
+  readonly kind: SendKind;
+  /** `METHOD/ID` for a send, and the name of a timer. */
+  readonly name: string;
+  readonly kv: KeyValue;
+  readonly record: SendRecord;
+}
 
-/** A failure rewrites the key, so only its creation says when the send was made. */
-const byCreation = (a: StoredSend, b: StoredSend): number =>
-  a.kv.createRevision - b.kv.createRevision || (a.record.order ?? 0) - (b.record.order ?? 0);
+/** What is kept of a dead letter until its turn. All their inputs together may not fit in memory. */
+interface Listed {
+  readonly kind: SendKind;
+  readonly name: string;
+  readonly modRevision: number;
+  readonly bytes: number;
+  readonly made: string;
+  readonly order: number;
+}
 
-function statusOf({ owner }: CellKeys, send: StoredSend): SendStatus {
-  const { input, dueMs, failures = 0, error } = send.record;
+function listed({ kind, name, kv, record }: Entry): Listed {
+  const bytes = KEYS_PER_LETTER * kv.key.length + kv.value.length;
+  const made = typeof record.made === 'string' ? record.made : '';
+  return { kind, name, modRevision: kv.modRevision, bytes, made, order: record.order ?? 0 };
+}
+
+const oldestFirst = (a: Listed, b: Listed): number =>
+  Number(a.made > b.made) - Number(a.made < b.made) || a.modRevision - b.modRevision || a.order - b.order;
+
+function statusOf({ kind, name, record }: Entry, isDead: boolean): SendStatus {
+  const { input, dueMs, failures = 0, error } = record;
   const liveState = failures > 0 ? 'retrying' : 'pending';
+  const timerMethod = typeof record.method === 'string' ? record.method : '';
   return {
-    id: textAfter(`${owner}/`, send.kv.key),
-    kind: send.kind,
-    state: isDead(send) ? 'failed' : liveState,
-    method: utf8(callNameOf(send)).split('/', 1)[0] as string,
+    id: `${kind}s/${name}`,
+    kind,
+    state: isDead ? 'failed' : liveState,
+    method: kind === 'send' ? splitName(name)[0] : timerMethod,
     input,
-    dueMs: isDead(send) ? undefined : dueMs,
+    // A send without failures has a due time only because it was requeued.
+    dueMs: isDead || (kind === 'send' && failures === 0) ? undefined : dueMs,
     failures,
     error: typeof error === 'string' ? error : undefined,
   };
 }
 
-/** The send with all its attempts. It has been due before, so it runs at once. */
-function requeued({ record }: StoredSend): Uint8Array {
-  const { failed: _failed, failures: _failures, error: _error, dueMs: _dueMs, ...fresh } = record;
-  return encodeSend(fresh);
-}
-
-/** The comparison protects a newer timer of the same name, and a send that somebody else has requeued. */
-function remedyOp(remedy: Remedy, send: StoredSend): RequestOpInit {
-  const { key, modRevision } = send.kv;
-  const write = remedy === 'requeue' ? op.put(key, requeued(send)) : op.delete(key);
-  return { requestTxn: { compare: [when.modRevision(key, '=', modRevision)], success: [write] } };
-}
-
-/** Divides the sends into those of one request each. */
-function* portionsOf(sends: readonly StoredSend[]): Generator<StoredSend[]> {
-  let portion: StoredSend[] = [];
+/** Divides the dead letters into those of one request each. */
+function* portionsOf(letters: readonly Listed[]): Generator<Listed[]> {
+  let portion: Listed[] = [];
   let bytes = 0;
-  for (const send of sends) {
-    const size = 2 * send.kv.key.length + send.kv.value.length;
-    if (portion.length === NESTED_PER_TXN_MAX || (portion.length > 0 && bytes + size > REQUEST_BYTES_MAX)) {
+  for (const letter of letters) {
+    if (portion.length === NESTED_PER_TXN_MAX || (portion.length > 0 && bytes + letter.bytes > REQUEST_BYTES_MAX)) {
       yield portion;
       portion = [];
       bytes = 0;
     }
-    portion.push(send);
-    bytes += size;
+    portion.push(letter);
+    bytes += letter.bytes;
   }
   if (portion.length > 0) yield portion;
 }
 
 /** The stored sends and timers of one cell, for one call of the program. It needs no owner. */
 export class CellSends {
-  readonly #access: GroupAccess;
+  readonly #access: GroupAccess & { readonly upgrade: UpgradeGate };
   readonly #keys: CellKeys;
   readonly #options: CallOptions;
-  readonly #prefixes: readonly (readonly [StoredSend['kind'], string])[];
+  /** The due time of the dead letters that were requeued last. It never falls, because the owner sorts by it. */
+  #dueMs = 0;
 
-  constructor(access: GroupAccess, cell: string, options: CallOptions) {
+  constructor(access: GroupAccess & { readonly upgrade: UpgradeGate }, cell: string, options: CallOptions) {
     check('cell', cell, resourceId);
     checkOptions(options, callOptions);
     this.#access = access;
     this.#keys = keysOf(access.layout, cell);
     this.#options = options;
-    this.#prefixes = [
-      ['send', this.#keys.sends],
-      ['timer', this.#keys.timers],
-    ];
   }
 
-  async *list(): AsyncGenerator<SendStatus> {
-    for await (const send of this.#stored()) yield statusOf(this.#keys, send);
+  /** It reads the folders in the order in which failures move a key, so it may list one twice, but misses none for that reason. */
+  async *list(kinds: readonly SendKind[] = KINDS): AsyncGenerator<SendStatus> {
+    await this.#access.upgrade.pass(this.#options);
+    for (const kind of kinds) {
+      if (kind === 'send')
+        for await (const entry of this.#under(kind, this.#keys.sends)) {
+          const { method, id } = parseSendKey(entry.name);
+          yield statusOf({ ...entry, name: `${method}/${id}` }, false);
+        }
+      for await (const entry of this.#under(kind, this.#scheduled(kind))) yield statusOf(entry, false);
+      for await (const entry of this.#under(kind, this.#dead(kind))) yield statusOf(entry, true);
+    }
   }
 
   async *deadLetters(): AsyncGenerator<SendStatus> {
-    for await (const send of this.#stored()) if (isDead(send)) yield statusOf(this.#keys, send);
+    for await (const entry of this.#deadEntries()) yield statusOf(entry, true);
   }
 
   /** Resolves to false if `id` is not that of a dead letter. */
   async applyTo(id: string, remedy: Remedy): Promise<boolean> {
     check('id', id, nonEmptyText);
-    const key = `${this.#keys.owner}/${id}`;
-    const [kind, prefix] = this.#prefixes.find(([, one]) => key.startsWith(one)) ?? [];
-    if (kind === undefined || prefix === undefined) return false;
+    const [folder, name] = splitName(id);
+    const kind = KINDS.find((one) => folder === `${one}s`);
+    if (kind === undefined || name === '') return false;
     const remaining = sharingTimeout(this.#access.connection.environment, this.#options);
-    const kv = await this.#access.kv.get(key, this.#options);
-    const send = kv && decodeSend(kind, kv, Buffer.byteLength(prefix));
-    return send !== undefined && isDead(send) && (await this.#commit(remedy, [send], remaining())) === 1;
+    await this.#access.upgrade.pass(this.#options);
+    const kv = await this.#access.kv.get(this.#dead(kind) + name, remaining());
+    if (kv === undefined) return false;
+    const entry = { kind, name, kv, record: decodeSend(kind, kv.value) };
+    const count =
+      remedy === 'requeue'
+        ? await this.#requeue([entry], remaining())
+        : await this.#discard([listed(entry)], remaining());
+    return count === 1;
   }
 
   /** Resolves to the number of dead letters. It lists them first, so it ends even if the requeued ones fail again at once. */
   async applyToAll(remedy: Remedy): Promise<number> {
-    const dead: StoredSend[] = [];
-    for await (const send of this.#stored()) if (isDead(send)) dead.push(send);
-    // Those of one request get one revision, and the owner then runs them by `order`.
-    const ordered = dead.sort(byCreation).map((send, order) => ({ ...send, record: { ...send.record, order } }));
+    const dead = await Array.fromAsync(this.#deadEntries(), listed);
     let count = 0;
     try {
-      for (const portion of portionsOf(ordered)) count += await this.#commit(remedy, portion, this.#options);
+      for (const portion of portionsOf(dead.sort(oldestFirst)))
+        count +=
+          remedy === 'requeue'
+            ? await this.#requeue(await this.#readUnchanged(portion), this.#options)
+            : await this.#discard(portion, this.#options);
     } catch (error) {
       const done = remedy === 'requeue' ? 'requeued' : 'discarded';
       throw count === 0 ? error : afterEffect(error, `${count} of ${dead.length} dead letters were ${done}`);
@@ -144,20 +174,69 @@ export class CellSends {
     return count;
   }
 
-  async *#stored(): AsyncGenerator<StoredSend> {
-    for (const [kind, prefix] of this.#prefixes)
-      for await (const kv of entriesUnder(this.#access.kv, prefix, this.#options))
-        yield decodeSend(kind, kv, Buffer.byteLength(prefix));
+  /** The prefix of those that wait for their due time. */
+  #scheduled(kind: SendKind): string {
+    return kind === 'send' ? this.#keys.retries : this.#keys.timers;
   }
 
-  /** Resolves to the number of `sends` that had not changed. */
-  async #commit(remedy: Remedy, sends: readonly StoredSend[], options: CallOptions): Promise<number> {
-    const { connection } = this.#access;
-    const success = sends.map((send) => remedyOp(remedy, send));
-    // A cell with a dead letter is in its group, unless a user has removed it.
-    if (remedy === 'requeue') await wakeCell(this.#access, this.#keys.cell, options);
-    // A requeued send replaces a larger value, and its method may be what frees space.
-    const { responses } = await commitOnce(connection, { success, reserve: SpaceReserve.FULL_RESERVE }, options);
-    return sends.filter((_, i) => responses[i]?.responseTxn?.succeeded === true).length;
+  #dead(kind: SendKind): string {
+    return `${this.#keys.dead}${kind}s/`;
+  }
+
+  async *#under(kind: SendKind, prefix: string): AsyncGenerator<Entry> {
+    for await (const kv of entriesUnder(this.#access.kv, prefix, this.#options))
+      yield { kind, name: textAfter(prefix, kv.key), kv, record: decodeSend(kind, kv.value) };
+  }
+
+  async *#deadEntries(): AsyncGenerator<Entry> {
+    await this.#access.upgrade.pass(this.#options);
+    for (const kind of KINDS) yield* this.#under(kind, this.#dead(kind));
+  }
+
+  /** Reads the values of those dead letters that have not changed since they were listed. */
+  async #readUnchanged(letters: readonly Listed[]): Promise<Entry[]> {
+    const reads = letters.map(({ kind, name }) => op.get(this.#dead(kind) + name));
+    const { responses } = await this.#access.kv
+      .txn()
+      .do(...reads)
+      .commit(this.#options);
+    return letters.flatMap(({ kind, name, modRevision }, i) => {
+      const kv = responses[i]?.responseRange?.kvs[0];
+      return kv?.modRevision === modRevision ? { kind, name, kv, record: decodeSend(kind, kv.value) } : [];
+    });
+  }
+
+  /** The comparisons protect a newer timer of the same name, and a dead letter that somebody else has requeued. */
+  async #requeue(letters: readonly Entry[], options: CallOptions): Promise<number> {
+    if (letters.length === 0) return 0;
+    const { environment } = this.#access.connection;
+    this.#dueMs = Math.max(this.#dueMs, Math.floor(wallMs(environment)));
+    // Those of one request get one revision and one due time, and the owner then runs them by `order`.
+    const moves = letters.map(({ kind, name, kv, record }, order): RequestOpInit => {
+      const key = this.#scheduled(kind) + name;
+      const value = encodeSend({ ...record, failures: undefined, error: undefined, dueMs: this.#dueMs, order });
+      const compare = [when.modRevision(kv.key, '=', kv.modRevision), when.missing(key)];
+      return { requestTxn: { compare, success: [op.delete(kv.key), op.put(key, value)] } };
+    });
+    const wakeUp = op.put(this.#keys.due(this.#dueMs, uniqueId(environment)), '');
+    return await this.#commit([...moves, wakeUp], options);
+  }
+
+  /** The ID of a discarded send may be used again. */
+  #discard(letters: readonly Listed[], options: CallOptions): Promise<number> {
+    const deletions = letters.map(({ kind, name, modRevision }): RequestOpInit => {
+      const key = this.#dead(kind) + name;
+      const success = kind === 'send' ? [op.delete(key), op.delete(this.#keys.ids + name)] : [op.delete(key)];
+      return { requestTxn: { compare: [when.modRevision(key, '=', modRevision)], success } };
+    });
+    return this.#commit(deletions, options);
+  }
+
+  /** Resolves to the number of nested transactions that have succeeded. */
+  async #commit(success: RequestOpInit[], options: CallOptions): Promise<number> {
+    // The method of a requeued send may be what frees space.
+    const request = { success, reserve: SpaceReserve.FULL_RESERVE };
+    const { responses } = await commitOnce(this.#access.connection, request, options);
+    return responses.filter(({ responseTxn }) => responseTxn?.succeeded === true).length;
   }
 }

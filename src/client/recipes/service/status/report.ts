@@ -27,14 +27,14 @@ const failuresBy = (count: (kind: FailureKind) => number): Failures =>
 
 /** The calls of one cell, or of several. */
 export interface CallFigures {
-  /** The calls that wait or run, with the sends and timers that are due. */
+  /** The calls that wait or run, with the sends and timers that are due. Those that a cell's wake-up stands for count as one. */
   readonly waiting: number;
   /** The age of the oldest of them: 0 if there is none, and undefined if it is unknown. */
   readonly oldestMs: number | undefined;
   /** The calls that have ended in the last minute, with or without a failure. */
   readonly ended: number;
   readonly failures: Failures;
-  /** The sends and timers that have no attempts left, however long ago they have failed. */
+  /** The sends and timers that have no attempts left, however long ago they have failed. Reports do not count them. */
   readonly deadLetters: number;
 }
 
@@ -95,7 +95,7 @@ export interface CellFigures extends CallFigures {
   readonly cell: string;
 }
 
-/** It covers the cells with a recent failure, a long wait or a dead letter. The stored value is this as JSON, or empty if there are none. */
+/** It covers the cells with a recent failure or a long wait. The stored value is this as JSON, or empty if there are none. */
 export interface CallReport {
   /** The worst of them. */
   readonly cells: readonly CellFigures[];
@@ -108,13 +108,13 @@ export const encodeReport = (report: CallReport): string => (report.cells.length
 const amountOf = (value: unknown): number => (Number.isFinite(value) && (value as number) > 0 ? (value as number) : 0);
 
 function figuresOf(value: unknown): CallFigures {
-  const { waiting, oldestMs, ended, failures, deadLetters } = Object(value);
+  const { waiting, oldestMs, ended, failures } = Object(value);
   return {
     waiting: amountOf(waiting),
     oldestMs: amountOf(oldestMs),
     ended: amountOf(ended),
     failures: failuresBy((kind) => amountOf(Object(failures)[kind])),
-    deadLetters: amountOf(deadLetters),
+    deadLetters: 0,
   };
 }
 
