@@ -9,12 +9,13 @@ import { queueErrors } from '../../../errors/queue-errors.js';
 import { Code, clientErrors, errors, type RpcError } from '../../../errors.js';
 import { within } from '../../base/cancellation.js';
 import { TXN_OPERATIONS_MAX } from '../../base/limits.js';
-import { persistently } from '../../base/timing.js';
+import { pause, persistently } from '../../base/timing.js';
 import { op, when } from '../../kv/txn.js';
 import type { HeldLock } from '../../locks/lock.js';
 import { checkAttempt } from '../../stm/stm.js';
 import { firstEvent } from '../../watch/watcher.js';
 import { runHandler } from '../shared/full-store.js';
+import { Pacer } from '../shared/pacer.js';
 import { recordOf, type Space } from '../shared/space.js';
 import { takeTurn } from '../shared/turns.js';
 import { startHandler } from '../shared/worker.js';
@@ -28,6 +29,8 @@ const BATCH_BYTES = 1024 * 1024;
 /** A delivery starts within this time after the store has confirmed the lock, and its acknowledgement waits no longer. */
 const BATCH_MS_MAX = 100;
 const DELETES_PER_LIST_MAX = 8;
+/** Under load, the consumer rests after a round of deliveries until this long after the round's start. */
+const ROUND_MS = 50;
 
 export interface Receiver<T> {
   readonly handler: (batch: OutboxBatch<T>) => unknown;
@@ -59,6 +62,7 @@ export class Consumer<T> {
   readonly #lock: HeldLock;
   readonly #receiver: Receiver<T>;
   readonly #stop: AbortSignal | undefined;
+  readonly #pacer: Pacer;
   /** Messages that the handler has accepted, and that may still exist. Empty when the deliveries of a batch begin. */
   readonly #unacknowledged = new Set<KeyValue>();
   /** It starts at 1, so that a message which makes its batch fail ends up alone. */
@@ -71,12 +75,17 @@ export class Consumer<T> {
     this.#lock = lock;
     this.#receiver = receiver;
     this.#stop = stop;
+    this.#pacer = new Pacer(space.environment);
   }
 
   /** Resolves when it is stopped, or at the first failure. Rejects if the lock is lost or a request is refused. */
   async run(): Promise<Failure | undefined> {
+    const { environment } = this.#space;
+    let restMs = 0;
     while (!this.#isStopped) {
-      const waiting = [...(await this.#read((stop) => this.#waitForMessages(stop)))];
+      const waiting = [...(await this.#read((stop) => this.#waitForMessages(restMs, stop)))];
+      // A full batch gains nothing from a rest, and may be part of a backlog.
+      const restEndMs = environment.nowMs() + (waiting.length < BATCH_MESSAGES_MAX ? ROUND_MS : 0);
       while (waiting.length > 0 && !this.#isStopped) {
         const [batch] = await Promise.all([this.#read((stop) => this.#take(waiting, stop)), this.#acknowledge()]);
         this.#delivered = 0;
@@ -90,6 +99,7 @@ export class Consumer<T> {
         this.#resize(batch, this.#delivered);
       }
       await this.#acknowledge();
+      restMs = restEndMs - environment.nowMs();
     }
     return undefined;
   }
@@ -107,10 +117,16 @@ export class Consumer<T> {
     });
   }
 
-  async #waitForMessages(stop: AbortSignal): Promise<readonly KeyValue[]> {
-    const space = this.#space;
-    for (;;) {
+  /** Under load, it first rests for `restMs`, so that it finds more messages. */
+  async #waitForMessages(restMs: number, stop: AbortSignal): Promise<readonly KeyValue[]> {
+    const [space, pacer] = [this.#space, this.#pacer];
+    const rests = restMs > 0 && pacer.mayWait();
+    if (rests) await pause(space.environment, restMs, stop);
+    for (let isFirstRead = true; ; isFirstRead = false) {
       const { kvs, revision } = await persistently(space.environment, stop, (call) => oldestMessages(space, call));
+      // The first read finds the messages that have arrived during the previous round.
+      if (kvs.length > 0) pacer.arrive(kvs.length, isFirstRead);
+      if (rests && isFirstRead) pacer.waited(kvs.length);
       if (kvs.length > 0) return kvs;
       const from = { startRevision: revision + 1, ignoreDeletes: true, signal: stop };
       await firstEvent(space.watch.prefix(space.prefix(MESSAGES), from));

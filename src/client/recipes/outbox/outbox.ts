@@ -97,8 +97,8 @@ export class Outbox<T = unknown> {
     this.#locks = locks;
   }
 
-  async #putOp(json: string, options: CallOptions): Promise<RequestOpInit> {
-    return op.put(this.#space.key(MESSAGES, await this.#space.newId(options)), json);
+  async #putOp(json: string, options: CallOptions, isPaced = false): Promise<RequestOpInit> {
+    return op.put(this.#space.key(MESSAGES, await this.#space.newId(options, isPaced)), json);
   }
 
   /** An operation that adds one message in the caller's transaction. It is valid in every namespace. */
@@ -121,7 +121,7 @@ export class Outbox<T = unknown> {
     const remaining = sharingTimeout(this.#space.environment, options);
     await this.#space.kv
       .txn()
-      .do(await this.addOp(value, options))
+      .do(await this.#putOp(jsonText('value', value), options, true))
       .commit(remaining());
   }
 

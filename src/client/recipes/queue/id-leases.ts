@@ -3,7 +3,7 @@
 import type { Connection } from '../../connection/connection.js';
 import { rootOf } from '../../connection/namespace.js';
 import type { CallOptions } from '../../connection/options.js';
-import { Batcher } from '../shared/batcher.js';
+import { Batcher, RULES_UNPACED, type Send } from '../shared/batcher.js';
 import { LeasePool } from '../shared/lease-pool.js';
 import { perQueue, type Space } from '../shared/space.js';
 import { IDS } from './stored.js';
@@ -15,11 +15,12 @@ const SHARED_OF_KEPT = 1 / 20;
 function createLeases(connection: Connection, home: Uint8Array, keptSeconds: number): Batcher<void, bigint> {
   const sharedSeconds = Math.max(1, Math.min(SHARED_SECONDS_MAX, Math.floor(keptSeconds * SHARED_OF_KEPT)));
   const pool = new LeasePool(connection, home, { seconds: keptSeconds + sharedSeconds, sharedSeconds });
-  return new Batcher(connection.environment, async (calls, options) => {
+  const send: Send<void, bigint> = async (calls, options) => {
     // A lease that is gone would fail the caller's transaction.
     const lease = await pool.checkedLease(calls.length, options);
     return calls.map(() => lease);
-  });
+  };
+  return new Batcher(connection.environment, send, RULES_UNPACED);
 }
 
 const leasesOf = perQueue<Batcher<void, bigint>>();

@@ -14,7 +14,7 @@ import { sharingTimeout } from '../../base/serial.js';
 import { isTransient } from '../../base/timing.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../kv/txn.js';
-import { Batcher } from '../shared/batcher.js';
+import { Batcher, RULES_UNPACED, type Send } from '../shared/batcher.js';
 import { type Commits, sharedCommits } from '../shared/commits.js';
 import { parsed } from '../shared/reader.js';
 import type { Space } from '../shared/space.js';
@@ -61,11 +61,12 @@ export class Ids {
     this.#space = space;
     this.#retentions = sharedCommits(space.connection);
     this.#deletions = sharedCommits(space.connection);
-    this.#reads = new Batcher(space.environment, async (pairs, options) => {
+    const read: Send<readonly [RequestOpInit, RequestOpInit], RangeResponse[]> = async (pairs, options) => {
       const txn = space.kv.txn().do(...pairs.flat());
       const ranges = (await txn.commit(options)).responses.map(({ responseRange }) => responseRange as RangeResponse);
       return pairs.map((_, i) => ranges.slice(2 * i, 2 * i + 2));
-    });
+    };
+    this.#reads = new Batcher(space.environment, read, RULES_UNPACED);
   }
 
   /** The keys that make an ID taken. Both have a job as their value. */

@@ -12,7 +12,7 @@ import { persistently } from '../../base/timing.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../kv/txn.js';
 import type { Session } from '../../lease/session.js';
-import { Batcher } from '../shared/batcher.js';
+import { Batcher, RULES_UNPACED } from '../shared/batcher.js';
 import { type Commits, commitOnce, sharedCommits } from '../shared/commits.js';
 import type { Space } from '../shared/space.js';
 import { Claim } from './claim.js';
@@ -69,7 +69,7 @@ export class Line {
     this.#ids = ids;
     this.#space = space;
     this.#attemptsMax = attemptsMax;
-    this.#reads = new Batcher(space.environment, (reads, options) => this.#readFor(reads, options));
+    this.#reads = new Batcher(space.environment, (reads, options) => this.#readFor(reads, options), RULES_UNPACED);
     this.#claims = sharedCommits(space.connection);
     this.#acks = sharedCommits(space.connection);
     this.#counts = [

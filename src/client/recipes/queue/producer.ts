@@ -9,6 +9,7 @@ import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../kv/txn.js';
 import { internalsOf } from '../../stm/internals.js';
 import type { StmAttempt } from '../../stm/stm.js';
+import { RULES_DEFAULT } from '../shared/batcher.js';
 import { type Commits, commitOnce, sharedCommits } from '../shared/commits.js';
 import type { Space } from '../shared/space.js';
 import { useOf } from './attempt-ids.js';
@@ -66,14 +67,14 @@ export class Producer {
   constructor(space: Space, ids: Ids) {
     this.#space = space;
     this.#ids = ids;
-    this.#commits = sharedCommits(space.connection);
+    this.#commits = sharedCommits(space.connection, RULES_DEFAULT);
   }
 
-  async #prepare(json: string, options: EnqueueOptions): Promise<Prepared> {
+  async #prepare(json: string, options: EnqueueOptions, isPaced = false): Promise<Prepared> {
     const space = this.#space;
     const { id, keepIdMs: keepMs = KEEP_MS_DEFAULT, attemptsMax = ATTEMPTS_MAX_DEFAULT, delayMs = 0 } = options;
     const call = callOf(options);
-    const newId = space.newId(call);
+    const newId = space.newId(call, isPaced);
     const naming =
       id === undefined ? undefined : { id, keepMs, addedMs: Math.floor(wallMs(space.environment)), delayMs };
     const [job, taking] = await Promise.all([newId, naming ? this.#ids.takeOps(newId, naming, call) : []]);
@@ -84,11 +85,11 @@ export class Producer {
   }
 
   /** The transaction adds the job unless its ID is taken at the commit. It then reads the job that has it. */
-  async #prepareUnique(json: string, options: EnqueueOptions, knownPassing?: string): Promise<Unique> {
+  async #prepareUnique(json: string, options: EnqueueOptions, isPaced = false, knownPassing?: string): Promise<Unique> {
     const { id } = options;
-    if (id === undefined) return this.#prepare(json, options);
+    if (id === undefined) return this.#prepare(json, options, isPaced);
     const [{ job, create }, state, passing] = await Promise.all([
-      this.#prepare(json, options),
+      this.#prepare(json, options, isPaced),
       this.#ids.read(id, callOf(options)),
       knownPassing ?? jobPassingOn(this.#space, id, callOf(options)),
     ]);
@@ -103,7 +104,7 @@ export class Producer {
   async add(json: string, options: EnqueueOptions, knownPassing?: string): Promise<{ job: string; isAdded: boolean }> {
     admitDirectWrite();
     const remaining = sharingTimeout(this.#space.environment, callOf(options));
-    const { job, create, passing } = await this.#prepareUnique(json, options, knownPassing);
+    const { job, create, passing } = await this.#prepareUnique(json, options, true, knownPassing);
     const isSmall = Buffer.byteLength(json) <= SHARED_JOB_BYTES_MAX;
     const { succeeded, responses } = await (isSmall
       ? this.#commits.add(create, remaining())

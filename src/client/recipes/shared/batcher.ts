@@ -1,5 +1,5 @@
-// Lets the calls of one event-loop tick share a request. No call waits for a batch to fill. It waits for an earlier
-// request only if the batcher has a limit on those in flight.
+// Lets the calls of one event-loop tick share a request. Under load, a paced batcher also collects those of later ticks
+// (linger.ts). A call waits for an earlier request only if the batcher has a limit on those in flight.
 
 import { Code, clientErrors, errors, RpcError } from '../../../errors.js';
 import { withCallerStack } from '../../base/caller-stack.js';
@@ -10,14 +10,19 @@ import { isRefused } from '../../base/timing.js';
 import { inBackground } from '../../connection/direct-writes.js';
 import type { CallOptions } from '../../connection/options.js';
 import { isUsingReserve, usingReserve } from '../../connection/reserve-context.js';
+import { Linger } from './linger.js';
 
 /** Calls share a request only if their timeouts differ by less than this. */
 const TIMEOUT_STEP_MS = 10;
+/** A batch with a shorter timeout is never held back. */
+const PACED_TIMEOUT_MS_MIN = 500;
 
 export interface BatchRules {
   readonly callsMax: number;
   /** Further batches wait in their order, and take more calls meanwhile. */
   readonly inFlightMax: number;
+  /** Whether a batch may wait for more calls under load. */
+  readonly isPaced: boolean;
   /** Whether the calls of a request that has failed with `error` are sent again, each alone. */
   readonly isDivisible: (error: unknown) => boolean;
 }
@@ -25,6 +30,7 @@ export interface BatchRules {
 export const RULES_DEFAULT: BatchRules = {
   callsMax: TXN_OPERATIONS_MAX / 4,
   inFlightMax: Number.POSITIVE_INFINITY,
+  isPaced: true,
   // The request had no effect, and a part of it may succeed. etcd applies the write that exceeds its quota.
   isDivisible: (error) =>
     isRefused(error) ||
@@ -33,6 +39,9 @@ export const RULES_DEFAULT: BatchRules = {
       !error.retryable &&
       !errors.noSpace.is(error)),
 };
+
+/** For requests whose delay would hold up other work, such as the claims of a queue or the reads of an attempt. */
+export const RULES_UNPACED: BatchRules = { ...RULES_DEFAULT, isPaced: false };
 
 /** Only the calls with the same lease or path share a request. A call that is `alone` shares none. */
 type Sharing = bigint | `${string}/` | 'alone';
@@ -50,6 +59,8 @@ interface Batch<Item, Result> {
   /** What its calls have in common. Undefined if it takes no other call. */
   readonly group: string | undefined;
   readonly calls: Call<Item, Result>[];
+  /** Whether it has waited for calls beyond its own tick. */
+  isHeld?: boolean;
 }
 
 /** Sends one request, and resolves to a result for each item. */
@@ -59,6 +70,7 @@ export class Batcher<Item, Result> {
   readonly #environment: ClientEnvironment;
   readonly #send: Send<Item, Result>;
   readonly #rules: BatchRules;
+  readonly #linger: Linger | undefined;
   /** The batches that take more calls. Invariant: none has been sent, so a request starts after all its calls. */
   readonly #open = new Map<string | undefined, Batch<Item, Result>>();
   /** The batches whose tick has ended and that wait to be sent, each with the time from which its timeout counts. */
@@ -69,6 +81,7 @@ export class Batcher<Item, Result> {
     this.#environment = environment;
     this.#send = send;
     this.#rules = rules;
+    this.#linger = rules.isPaced ? new Linger(environment) : undefined;
   }
 
   /** Settles as a request for `item` alone would. If that is a write of the program, call `admitDirectWrite` first. */
@@ -81,7 +94,7 @@ export class Batcher<Item, Result> {
         const timeout = options.timeoutMs && Math.ceil(options.timeoutMs / TIMEOUT_STEP_MS);
         const hasReserve = isUsingReserve();
         const group = sharing === 'alone' ? undefined : `${sharing} ${timeout} ${hasReserve}`;
-        this.#batchOf(group).calls.push({ item, options, hasReserve, resolve, reject });
+        this.#join(this.#batchOf(group), { item, options, hasReserve, resolve, reject });
       });
     } catch (error) {
       throw withCallerStack(error);
@@ -95,11 +108,32 @@ export class Batcher<Item, Result> {
     if (open !== undefined && open.calls.length < this.#rules.callsMax) return open;
     const batch: Batch<Item, Result> = { group, calls: [] };
     if (group !== undefined) this.#open.set(group, batch);
-    this.#environment.defer(() => {
-      this.#due.set(batch, this.#environment.nowMs());
-      this.#sendDue();
-    });
+    this.#environment.defer(() => this.#endTick(batch));
     return batch;
+  }
+
+  #join(batch: Batch<Item, Result>, call: Call<Item, Result>): void {
+    const isFull = batch.calls.push(call) === this.#rules.callsMax;
+    this.#linger?.arrive(this.#inFlight > 0, batch.isHeld === true);
+    if (isFull && batch.isHeld) this.#environment.defer(() => this.#linger?.release());
+  }
+
+  #endTick(batch: Batch<Item, Result>): void {
+    const beginMs = this.#environment.nowMs();
+    const send = (): void => {
+      this.#due.set(batch, beginMs);
+      this.#sendDue();
+    };
+    batch.isHeld = this.#canWait(batch) && this.#linger?.hold(send) === true;
+    if (batch.isHeld) return;
+    // Batches leave in the order of their first calls.
+    this.#linger?.release();
+    send();
+  }
+
+  #canWait({ group, calls }: Batch<Item, Result>): boolean {
+    const timeoutMs = calls[0]?.options.timeoutMs ?? Number.POSITIVE_INFINITY;
+    return group !== undefined && calls.length < this.#rules.callsMax && timeoutMs >= PACED_TIMEOUT_MS_MIN;
   }
 
   #sendDue(): void {

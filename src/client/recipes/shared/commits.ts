@@ -6,7 +6,7 @@ import { NESTED_PER_TXN_MAX } from '../../base/limits.js';
 import type { Connection } from '../../connection/connection.js';
 import { resolveGuards } from '../../connection/guard.js';
 import type { CallOptions } from '../../connection/options.js';
-import { Batcher, type BatchRules } from './batcher.js';
+import { Batcher, type BatchRules, RULES_UNPACED } from './batcher.js';
 
 /** Sends a transaction that must not be applied twice. It is retried only where that cannot happen. */
 export const commitOnce = (
@@ -44,8 +44,8 @@ export async function commitTogether(
 }
 
 /** Sends concurrent transactions with `commitTogether`. */
-export const sharedCommits = (connection: Connection): Commits =>
-  new Batcher(connection.environment, (requests, options) => commitTogether(connection, requests, options));
+export const sharedCommits = (connection: Connection, rules = RULES_UNPACED): Commits =>
+  new Batcher(connection.environment, (requests, options) => commitTogether(connection, requests, options), rules);
 
 export interface RepeatableTxn {
   /** It must be small, such as a write of one key. */
@@ -59,6 +59,7 @@ export type RepeatableCommits = Batcher<RepeatableTxn, TxnResponse>;
 const REPEATABLE_RULES: BatchRules = {
   callsMax: NESTED_PER_TXN_MAX,
   inFlightMax: 32,
+  isPaced: false,
   // A placement rule covers some of the keys, and a placed key cannot be put together with others.
   isDivisible: (error) => errors.placedKeyAcrossPartitions.is(error),
 };

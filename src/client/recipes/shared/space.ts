@@ -15,7 +15,7 @@ import { Kv } from '../../kv/kv.js';
 import { readPages } from '../../kv/paged-range.js';
 import { Txn } from '../../kv/txn.js';
 import type { Watches } from '../../watch/watch.js';
-import { Batcher } from './batcher.js';
+import { Batcher, RULES_UNPACED, type Send } from './batcher.js';
 import { sortable } from './sortable.js';
 
 const PAGE_KEYS = 100;
@@ -62,6 +62,7 @@ export class Space {
   readonly kv: Kv;
   readonly watch: Watches;
   readonly #revisions: Batcher<void, number>;
+  readonly #pacedRevisions: Batcher<void, number>;
 
   /** Throws TypeError for an invalid name. */
   constructor(connection: Connection, watch: Watches, name: string) {
@@ -71,11 +72,13 @@ export class Space {
     this.environment = connection.environment;
     this.kv = new Kv(connection);
     this.watch = watch;
-    this.#revisions = new Batcher(this.environment, async (calls, options) => {
+    const readRevision: Send<void, number> = async (calls, options) => {
       const key = this.prefix('revision');
       const { header } = await this.kv.range(key, `${key}\0`, { ...options, countOnly: true });
       return calls.map(() => header?.revision ?? 0);
-    });
+    };
+    this.#revisions = new Batcher(this.environment, readRevision, RULES_UNPACED);
+    this.#pacedRevisions = new Batcher(this.environment, readRevision);
   }
 
   /** A transaction that may exceed a quota, because it belongs to work that frees space. */
@@ -115,9 +118,11 @@ export class Space {
   /**
    * An ID that starts with the store's current revision. It sorts after the ID of every entry that was committed before
    * this call, and its revision is below that of its own commit. Unlike a shared counter, it never causes a conflict.
+   * A read that `isPaced` may wait for others under load. That does not suit a caller's transaction, which would conflict more often.
    */
-  async newId(options: CallOptions): Promise<string> {
+  async newId(options: CallOptions, isPaced = false): Promise<string> {
     const unique = this.unique();
-    return `${sortable(await this.#revisions.add(undefined, options))}-${unique}`;
+    const revisions = isPaced ? this.#pacedRevisions : this.#revisions;
+    return `${sortable(await revisions.add(undefined, options))}-${unique}`;
   }
 }

@@ -1,0 +1,112 @@
+// Decides whether work should wait for more work (docs/design/recipes.md). It has no timers, and its state has a fixed size.
+//
+// Waiting suits a load that arrives regardless of the responses. It slows down callers that await each response before their next
+// call, and no single wait tells the two apart. So the pacer measures the rate of arrivals without waits, and then allows waits for
+// a *trial*, which fails as soon as that rate falls or the waits stop collecting.
+
+import type { ClientEnvironment } from '../../base/environment.js';
+
+/** A load has ended when nothing has arrived for this long. */
+const IDLE_MS = 200;
+/** The time without waits before a trial, at level 0 and above. */
+const MEASURE_MS = 200;
+/** A measurement then begins again, because the load may have changed. */
+const MEASURE_MS_MAX = 1_000;
+/** The duration of a trial at level 0 and below. */
+const TRIAL_MS = 1_600;
+const LEVEL_MIN = -5;
+const LEVEL_MAX = 3;
+/** A wait that collects fewer items is useless. Two callers that take turns never bring that many. */
+const COLLECTED_MIN = 2;
+const USELESS_WAITS_MAX = 4;
+/** A trial fails if its arrivals fall short of the expected ones by this share, and by this many standard deviations. */
+const SHORTFALL_SHARE = 0.03;
+const SHORTFALL_DEVIATIONS = 2;
+
+interface Trial {
+  readonly endMs: number;
+  /** The arrivals before the trial, and the time that they took. */
+  readonly measuredCount: number;
+  readonly measuredMs: number;
+  /** Counts only those in a row. */
+  uselessWaits: number;
+}
+
+export class Pacer {
+  readonly #environment: ClientEnvironment;
+  /** Each level above 0 doubles the duration of a trial, and each level below 0 doubles the time between two trials. */
+  #level = 0;
+  #trial: Trial | undefined;
+  #nextTrialMs = Number.NEGATIVE_INFINITY;
+  /** The start of the trial, or else of the measurement, and the arrivals since then. */
+  #sinceMs = 0;
+  #count = 0;
+  #arrivedMs = Number.NEGATIVE_INFINITY;
+  /** Whether items have overlapped since the load began, and since the last useless wait. */
+  #isConcurrent = false;
+
+  constructor(environment: ClientEnvironment) {
+    this.#environment = environment;
+  }
+
+  /** The time of the latest arrival. */
+  get arrivedMs(): number {
+    return this.#arrivedMs;
+  }
+
+  /** Notes `count` items. They overlap if they have arrived while earlier ones were in progress. */
+  arrive(count: number, isOverlapping: boolean): void {
+    const nowMs = this.#environment.nowMs();
+    const hasIdled = nowMs - this.#arrivedMs > IDLE_MS;
+    if (hasIdled) this.#isConcurrent = false;
+    if (hasIdled || (this.#trial === undefined && nowMs - this.#sinceMs > MEASURE_MS_MAX))
+      this.#begin(undefined, nowMs);
+    this.#arrivedMs = nowMs;
+    this.#count += count;
+    this.#isConcurrent ||= isOverlapping;
+  }
+
+  /** Whether a wait may begin now. Its end must be reported to `waited`. */
+  mayWait(): boolean {
+    const nowMs = this.#environment.nowMs();
+    if (this.#trial !== undefined && nowMs >= this.#trial.endMs) {
+      if (this.#isConcurrent) this.#level = Math.min(LEVEL_MAX, Math.max(0, this.#level + 1));
+      this.#begin(undefined, nowMs);
+    }
+    if (!this.#isConcurrent) return false;
+    if (this.#trial !== undefined) return true;
+    const measuredMs = nowMs - this.#sinceMs;
+    if (measuredMs < MEASURE_MS || nowMs < this.#nextTrialMs) return false;
+    const endMs = nowMs + TRIAL_MS * 2 ** Math.max(0, this.#level);
+    this.#begin({ endMs, measuredCount: this.#count, measuredMs, uselessWaits: 0 }, nowMs);
+    return true;
+  }
+
+  /** Notes the end of a wait, and how many items it has collected. */
+  waited(collected: number): void {
+    const trial = this.#trial;
+    if (trial === undefined) return;
+    const nowMs = this.#environment.nowMs();
+    this.#isConcurrent = collected >= COLLECTED_MIN;
+    trial.uselessWaits = this.#isConcurrent ? 0 : trial.uselessWaits + 1;
+    if (trial.uselessWaits < USELESS_WAITS_MAX && !this.#hasSlowed(trial, nowMs)) return;
+    this.#level = Math.max(LEVEL_MIN, this.#level - 2);
+    this.#nextTrialMs = nowMs + MEASURE_MS * 2 ** Math.max(0, -this.#level);
+    this.#isConcurrent = false;
+    this.#begin(undefined, nowMs);
+  }
+
+  #hasSlowed({ measuredCount, measuredMs }: Trial, nowMs: number): boolean {
+    const ratio = (nowMs - this.#sinceMs) / measuredMs;
+    const expected = measuredCount * ratio;
+    // Both counts are taken to be those of random arrivals, whose variance equals their mean.
+    const deviation = Math.sqrt(expected * (1 + ratio));
+    return expected - this.#count > SHORTFALL_SHARE * expected + SHORTFALL_DEVIATIONS * deviation;
+  }
+
+  #begin(trial: Trial | undefined, nowMs: number): void {
+    this.#trial = trial;
+    this.#sinceMs = nowMs;
+    this.#count = 0;
+  }
+}
