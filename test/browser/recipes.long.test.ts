@@ -7,6 +7,7 @@ import { Client } from '../../src/client/index.js';
 import { createSample } from '../kvctl/recipe-sample.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { until } from '../support/harness/wait.js';
+import { cellKeys } from '../support/service-keys.js';
 import { launch } from './browser.js';
 import { DashboardPage } from './dashboard-page.js';
 
@@ -137,7 +138,7 @@ it("shows the failures of a service's cells, with their names as text", async ()
       Buffer.from(value).includes('"timeout":3'),
     ),
   );
-  await client.kv.put(`fares/${MARKUP}/owner/sends/hang/1`, '{"failed":true}');
+  await client.kv.put(`${cellKeys('fares', MARKUP).dead}sends/hang/1`, '{}');
   await tab.go('recipes?ownership=fares');
   expect(await tab.cells('Calls', 'anna')).toEqual([
     MARKUP,

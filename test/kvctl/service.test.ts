@@ -2,9 +2,11 @@
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Client, typed } from '../../src/client/index.js';
+import { laneOf } from '../../src/client/recipes/ownership/lanes.js';
 import { freePorts } from '../../src/net/free-ports.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { until } from '../support/harness/wait.js';
+import { cellKeys } from '../support/service-keys.js';
 import { type Outcome, ResidentKvctl, requireKvctl, run } from './run.js';
 
 const HOSTILE = 'é\x1b[2J\x9b';
@@ -43,7 +45,10 @@ beforeAll(async () => {
     queries: { balance: ({ accounts }) => accounts.get('a/1') },
   });
   await service.serve({ name: 'anna', session: () => client.lease.session(600) });
-  await client.ownership.group('unserved').add(['north']);
+  for (const name of ['unserved', 'post']) {
+    const worker = await client.ownership.group(name).service({ methods: {} }).serve();
+    await worker.close();
+  }
 }, 40_000);
 
 afterAll(async () => {
@@ -103,6 +108,21 @@ test.each([
   expect(await kvctl(`service ${line}`)).toMatchObject({ code, stderr: expect.stringContaining(message) });
 });
 
+test('a cell has the owner of its lane, and lanes without an owner share a row', async () => {
+  const { token } = (await client.ownership.group('app/bank').ownerOf('north')) ?? {};
+  expect((await json('ownership owners app/bank north')).resources).toMatchObject([
+    { resource: 'north', state: 'owned', worker: 'anna', token, lane: laneOf('north') },
+  ]);
+  expect((await json('ownership owners app/bank')).resources).toHaveLength(64);
+  expect((await json('ownership owners unserved north --unowned')).resources).toMatchObject([{ state: 'unassigned' }]);
+  const { stdout } = await kvctl('ownership status unserved');
+  expect(stdout.split('\n').filter((line) => line.includes('unassigned'))).toEqual([
+    expect.stringContaining('64 lanes'),
+  ]);
+  expect((await json('ownership status unserved')).unowned).toHaveLength(64);
+  expect((await kvctl('doctor')).stdout).toContain('"unserved" has 64 lanes without an owner');
+});
+
 test('a send takes effect once for its ID', async () => {
   for (const _ of [1, 2])
     expect(await kvctl('service send app/bank east pay 5 --id=s1')).toMatchObject({ code: 0, stdout: '1 sent\n' });
@@ -111,21 +131,21 @@ test('a send takes effect once for its ID', async () => {
 });
 
 test('sends and timers are listed as text, and the dead letters among them are retried or discarded', async () => {
-  const dead = { failed: true, failures: 12, error: HOSTILE };
+  const dead = { failures: 12, error: HOSTILE };
+  const keys = (cell: string) => cellKeys('post', cell);
   const records = {
-    'a/owner/sends/pay/1': { ...dead, input: 1 },
-    'a/owner/sends/pay/2': { input: 2, failures: 1, error: 'busy', dueMs: 4e12 },
-    'a/owner/timers/far': { method: 'pay', dueMs: 9e15 },
-    'a/owner/timers/late': { method: 'pay', input: 3, dueMs: 1_000 },
-    [`b/owner/timers/${HOSTILE}`]: { ...dead, method: 'pay', input: HOSTILE },
-    'c/owner/sends/pay/1': dead,
-    'd/owner/sends/pay/1': dead,
+    [`${keys('a').dead}sends/pay/1`]: { ...dead, input: 1 },
+    [`${keys('a').retries}pay/2`]: { input: 2, failures: 1, error: 'busy', dueMs: 4e12 },
+    [`${keys('a').timers}far`]: { method: 'pay', dueMs: 9e15 },
+    [`${keys('a').timers}late`]: { method: 'pay', input: 3, dueMs: 1_000 },
+    [`${keys('b').dead}timers/${HOSTILE}`]: { ...dead, method: 'pay', input: HOSTILE },
+    [`${keys('c').dead}sends/pay/1`]: dead,
+    [`${keys('d').dead}sends/pay/1`]: dead,
   };
-  for (const [path, record] of Object.entries(records)) await client.kv.put(`post/${path}`, JSON.stringify(record));
-  await client.ownership.group('post').add(['a', 'b', 'c', 'd', 'empty']);
+  for (const [key, record] of Object.entries(records)) await client.kv.put(key, JSON.stringify(record));
   await kvctl('service send post a pay 4 --id=3');
   expect((await json('service sends post a')).sends).toEqual([
-    { id: 'sends/pay/1', state: 'failed', method: 'pay', failures: 12, error: expect.any(String), input: '1' },
+    { id: 'sends/pay/3', state: 'pending', method: 'pay', input: '4' },
     {
       id: 'sends/pay/2',
       state: 'retrying',
@@ -135,7 +155,7 @@ test('sends and timers are listed as text, and the dead letters among them are r
       error: 'busy',
       input: '2',
     },
-    { id: 'sends/pay/3', state: 'pending', method: 'pay', input: '4' },
+    { id: 'sends/pay/1', state: 'failed', method: 'pay', failures: 12, error: expect.any(String), input: '1' },
   ]);
   expect((await json('service timers post a')).timers).toMatchObject([
     { id: 'timers/far', due: '9000000000000000' },
@@ -159,7 +179,11 @@ test('sends and timers are listed as text, and the dead letters among them are r
     'sends/pay/2 (it is still retrying, and has used 1 of 12 attempts), sends/pay/3 (it is still waiting to run), sends/pay/4\n',
   );
   expect((await kvctl('service retry post a sends/pay/1')).stdout).toBe('1 retried\n');
-  expect((await json('service sends post a')).sends[0]).toMatchObject({ state: 'pending', input: '1' });
+  expect((await json('service sends post a')).sends[1]).toMatchObject({
+    id: 'sends/pay/1',
+    state: 'pending',
+    input: '1',
+  });
   expect((await json('service discard post b --all')).result).toEqual([{ discarded: 1 }]);
   expect(await deadCells()).toEqual(['c', 'd']);
   expect((await kvctl('service retry post --all-cells')).stdout).toBe('2 retried\n');
@@ -167,9 +191,10 @@ test('sends and timers are listed as text, and the dead letters among them are r
 });
 
 test('waiting calls and failures appear in the status, the doctor and the metrics', async () => {
-  await client.kv.put('unserved/north/owner/calls/pay/z', '{"input":1,"traceparent":""}');
-  await client.kv.put('unserved/north/owner/calls/pay/a', 'broken');
-  await client.kv.put('unserved/north/owner/sends/pay/b', '{"failed":true}');
+  const north = cellKeys('unserved', 'north');
+  await client.kv.put(`${north.calls}pay/z`, '{"input":1,"traceparent":""}');
+  await client.kv.put(`${north.calls}pay/a`, 'broken');
+  await client.kv.put(`${north.dead}sends/pay/b`, '{}');
   expect((await json('service waiting unserved north')).calls).toMatchObject([
     { method: 'pay', id: 'z', input: '1' },
     { method: 'pay', id: 'a', input: 'broken' },

@@ -5,18 +5,19 @@ import { LimitsService } from '../../../proto/gen/hexkeep.js';
 import { AlarmAction, AlarmType, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { type Client, op, prefixRange } from '../../../src/client/index.js';
 import { Layout } from '../../../src/client/recipes/ownership/layout.js';
-import { REPORT_CELLS_MAX } from '../../../src/client/recipes/service/worker/reporter.js';
+import { inspectGroup } from '../../../src/client/recipes/service/status/status.js';
 import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/stored/sends.js';
-import { inspectGroup, PROBED_CELLS_MAX } from '../../../src/client/recipes/service/status/status.js';
+import { REPORT_CELLS_MAX } from '../../../src/client/recipes/service/worker/reporter.js';
 import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import type { Reader } from '../../../src/client/recipes/shared/reader.js';
 import { diagnoseRecipes } from '../../../src/client/recipes/status/findings.js';
 import { findRecipes } from '../../../src/client/recipes/status/search.js';
 import { errors, isQuotaFull } from '../../../src/errors.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { collect, inScene, type Scene } from './recipe-scene.js';
 
 const QUIET = { name: 'anna', onError: (): void => {} };
-const DEAD = { failed: true, failures: SEND_ATTEMPTS_MAX, error: 'broken' };
+const DEAD = { failures: SEND_ATTEMPTS_MAX, error: 'broken' };
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
 
 /** `note` throws while `world.isBroken`, and otherwise adds its input to `world.notes`. */
@@ -36,9 +37,11 @@ function serviceOf(client: Client) {
   return { service, world };
 }
 
-/** Stores records by their paths below the group, in this order. It does not add their cells. */
-async function store(client: Client, records: readonly (readonly [path: string, record: object])[]): Promise<void> {
-  const puts = records.map(([path, record], order) => op.put(`g/${path}`, JSON.stringify({ order, ...record })));
+const keysOf = (cell: string) => cellKeys('g', cell);
+
+/** Stores records by their keys, in this order. It adds no wake-ups. */
+async function store(client: Client, records: readonly (readonly [key: string, record: object])[]): Promise<void> {
+  const puts = records.map(([key, record], order) => op.put(key, JSON.stringify({ order, ...record })));
   for (let at = 0; at < puts.length; at += 100)
     await client.kv
       .txn()
@@ -62,9 +65,9 @@ describe('the library', () => {
       const { service } = serviceOf(scene.client);
       await service.send('a').note({ n: 1 }, { id: 'x/1' });
       await store(scene.client, [
-        ['a/owner/sends/note/y', { input: 2, dueMs: 7, failures: 3, error: 'busy' }],
-        ['a/owner/timers/t/1', { method: 'note', input: 3, dueMs: 9, ...DEAD }],
-        ['a/owner/state/values/v', DEAD],
+        [`${keysOf('a').retries}note/y`, { input: 2, dueMs: 7, failures: 3, error: 'busy' }],
+        [`${keysOf('a').dead}timers/t/1`, { method: 'note', input: 3, dueMs: 9, ...DEAD }],
+        [`${keysOf('a').state}values/v`, DEAD],
       ]);
       const all = await collect(service.sends('a'));
       expect(all).toEqual([
@@ -93,10 +96,10 @@ describe('the library', () => {
       await expect(service.discard('a', '')).rejects.toThrow(TypeError);
     }));
 
-  it('gives a requeued timer all its attempts, and adds its cell to the group', () =>
+  it('gives a requeued timer all its attempts', () =>
     inScene(async ({ client, sleep }) => {
       const { service, world } = serviceOf(client);
-      await store(client, [['a/owner/timers/t', { method: 'note', input: 'late', dueMs: 1, ...DEAD }]]);
+      await store(client, [[`${keysOf('a').dead}timers/t`, { method: 'note', input: 'late', dueMs: 1, ...DEAD }]]);
       await using _ = await service.serve(QUIET);
       world.isBroken = true;
       expect(await service.requeue('a', 'timers/t')).toBe(true);
@@ -116,12 +119,19 @@ describe('the library', () => {
         const operator = cluster.client('operator');
         const { service } = serviceOf(operator);
         const newer = { method: 'note', input: 'newer', dueMs: 2 ** 50 };
-        await store(client, [['a/owner/timers/t', { method: 'note', ...DEAD }]]);
+        await store(client, [[`${keysOf('a').dead}timers/t`, { method: 'note', ...DEAD }]]);
         for (const name of ['get', 'range'] as const) {
           const read = operator.kv[name].bind(operator.kv) as (...args: unknown[]) => Promise<unknown>;
           const readAndReplace = async (...args: unknown[]): Promise<unknown> => {
             const response = await read(...args);
-            if (String(args[0]).includes('timers')) await store(client, [['a/owner/timers/t', newer]]);
+            if (String(args[0]).includes('timers')) {
+              const { dead, timers } = keysOf('a');
+              const set = [op.delete(`${dead}timers/t`), op.put(`${timers}t`, JSON.stringify(newer))];
+              await client.kv
+                .txn()
+                .do(...set)
+                .commit();
+            }
             return response;
           };
           Object.assign(operator.kv, { [name]: readAndReplace });
@@ -132,18 +142,58 @@ describe('the library', () => {
       }),
   );
 
+  it('requeues no dead timer over a live one of its name', () =>
+    inScene(async ({ client }) => {
+      const { service } = serviceOf(client);
+      await store(client, [
+        [`${keysOf('a').dead}timers/t`, { method: 'note', ...DEAD }],
+        [`${keysOf('a').timers}t`, { method: 'note', input: 'live', dueMs: 2 ** 50 }],
+      ]);
+      expect([await service.requeue('a', 'timers/t'), await service.requeueAll('a')]).toEqual([false, 0]);
+      expect(await collect(service.sends('a'))).toMatchObject([{ input: 'live' }, { state: 'failed' }]);
+    }));
+
+  it('keeps the ID of a dead letter in use until it is discarded, and keeps the order of real failures', () =>
+    inScene(async ({ client, sleep }) => {
+      const { service, world } = serviceOf(client);
+      const ids = ['z', 'y', 'x', 'w'];
+      await using _ = await service.serve(QUIET);
+      world.isBroken = true;
+      for (const id of ids) await service.send('a').note(id, { id });
+      await sleep(500);
+      // Their last attempts come in the order of their names.
+      for (const { key, value } of (await client.kv.prefix(keysOf('a').retries)).kvs) {
+        const record = JSON.parse(Buffer.from(value).toString());
+        await client.kv.put(key, JSON.stringify({ ...record, failures: SEND_ATTEMPTS_MAX - 1, dueMs: 1 }));
+        await client.kv.put(keysOf('a').due(1, 'test'), '');
+      }
+      await sleep(5_000);
+      expect(await collect(service.deadLetters('a'))).toHaveLength(4);
+      world.isBroken = false;
+      await expect(service.send('a').note('other', { id: 'x' })).rejects.toThrow('another input');
+      expect([await service.discard('a', 'sends/note/x'), await service.requeueAll('a')]).toEqual([true, 3]);
+      await sleep(1_000);
+      await service.send('a').note('other', { id: 'x' });
+      await sleep(1_000);
+      expect(world.notes).toEqual(['z', 'y', 'w', 'other']);
+      const { ids: markers, lane } = keysOf('a');
+      for (const prefix of [markers, lane.due]) expect((await client.kv.prefix(prefix)).kvs).toEqual([]);
+    }));
+
   it('requeues thousands in the order in which they were made, and large ones too', () =>
     inScene(async ({ client, sleep }) => {
       const { service, world } = serviceOf(client);
       const inputs = upTo(2_000);
+      const letterOf = (input: number) =>
+        [`${keysOf('a').dead}sends/note/${input}`, { input, made: String(input).padStart(4, '0'), ...DEAD }] as const;
       await store(
         client,
-        inputs.map((input) => [`a/owner/sends/note/${input}`, { input, ...DEAD }]),
+        inputs.map((input) => letterOf(input)),
       );
       // The last failures came in another order.
-      await store(client, [['a/owner/sends/note/0', { input: 0, ...DEAD }]]);
+      await store(client, [letterOf(0)]);
       for (const i of upTo(5))
-        await store(client, [[`b/owner/sends/note/${i}`, { input: 'x'.repeat(400_000), ...DEAD }]]);
+        await store(client, [[`${keysOf('b').dead}sends/note/${i}`, { input: 'x'.repeat(400_000), ...DEAD }]]);
       expect([await service.requeueAll('a'), await service.requeueAll('a')]).toEqual([2_000, 0]);
       await using _ = await service.serve(QUIET);
       await sleep(10_000);
@@ -156,7 +206,7 @@ describe('the library', () => {
       const { service } = serviceOf(client);
       await store(
         client,
-        ['a', 'b', 'c'].flatMap((cell) => upTo(70).map((i) => [`${cell}/owner/sends/note/${i}`, DEAD] as const)),
+        ['a', 'b', 'c'].flatMap((cell) => upTo(70).map((i) => [`${keysOf(cell).dead}sends/note/${i}`, DEAD] as const)),
       );
       await client.call(LimitsService.set, { limit: { name: 'g', prefix: Buffer.from('g/'), keys: 1 } }, 'write');
       await sleep(1_500);
@@ -177,11 +227,11 @@ describe('the status', () => {
       const worker = await service.serve(QUIET);
       await service.at('a').remind(1_000_000);
       world.isBroken = true;
-      // The probe reads only the first of them, so the number is that of the report.
       await store(
         client,
-        upTo(200).map((i) => [`a/owner/sends/note/${i}`, { failures: SEND_ATTEMPTS_MAX - 1 }]),
+        upTo(200).map((i) => [`${keysOf('a').retries}note/${i}`, { failures: SEND_ATTEMPTS_MAX - 1, dueMs: 1 }]),
       );
+      await client.kv.put(keysOf('a').due(1, 'test'), '');
       await sleep(150_000);
       const expected = { cell: 'a', health: 'dead-letters', waiting: 0, deadLetters: 200 };
       expect(await statusIn(scene)).toMatchObject({ cells: [expected], total: { deadLetters: 200 } });
@@ -197,14 +247,13 @@ describe('the status', () => {
       expect([(await statusIn(scene))?.cells, await findingsOf(scene)]).toEqual([[], []]);
     }));
 
-  it('counts each dead letter once when a report has no space for all cells', () =>
+  it('counts each dead letter once, also in more cells than a report has space for', () =>
     inScene(async (scene) => {
       const cells = upTo(REPORT_CELLS_MAX + 10).map((i) => `c${i}`);
       await store(
         scene.client,
-        cells.map((cell) => [`${cell}/owner/sends/note/1`, DEAD]),
+        cells.map((cell) => [`${keysOf(cell).dead}sends/note/1`, DEAD]),
       );
-      await scene.client.ownership.group('g').add(cells);
       await using _ = await serviceOf(scene.client).service.serve(QUIET);
       await scene.sleep(11_000);
       expect((await statusIn(scene))?.total.deadLetters).toBe(cells.length);
@@ -216,7 +265,10 @@ describe('the status', () => {
       await using _ = await service.serve(QUIET);
       world.isBroken = true;
       await service.send('a').note(1);
-      await scene.sleep(50_000);
+      for (let i = 0; i < 50; i++) {
+        await scene.sleep(1_000);
+        expect((await statusIn(scene))?.total.oldestMs).toBeLessThan(1_000);
+      }
       const [cell] = (await statusIn(scene))?.cells ?? [];
       expect(cell).toMatchObject({ health: 'failing', waiting: 0, oldestMs: 0, failures: { method: 1 } });
       expect(cell?.failures.retry).toBeGreaterThanOrEqual(3);
@@ -232,42 +284,12 @@ describe('the status', () => {
       await worker.close();
       await Promise.all(upTo(300).map((i) => service.send('sent').note(i)));
       const dueMs = readerIn(scene).wallMs() + 100_000;
-      await store(client, [['later/owner/sends/note/1', { failures: 8, dueMs }]]);
+      await store(client, [[`${keysOf('later').retries}note/1`, { failures: 8, dueMs }]]);
+      await client.kv.put(keysOf('later').due(dueMs, 'test'), '');
       await sleep(10_000);
       expect((await statusIn(scene))?.cells).toMatchObject([
         { cell: 'sent', health: 'stalled', waiting: 300 },
         { cell: 'overdue', health: 'stalled', waiting: 1 },
       ]);
-    }));
-
-  it('reads a bounded amount, and keeps the calls if it cannot read the sends', () =>
-    inScene(async (scene) => {
-      const cells = upTo(PROBED_CELLS_MAX + 50).map((i) => `c${i}`);
-      const paths = ['calls/note/1', ...upTo(6).flatMap((i) => [`sends/note/${i}`, `timers/${i}`])];
-      await store(
-        scene.client,
-        cells.flatMap((cell) => paths.map((path) => [`${cell}/owner/${path}`, { method: 'note' }] as const)),
-      );
-      await scene.client.ownership.group('g').add(cells);
-      const reader = readerIn(scene);
-      const used = { requests: 0, values: 0 };
-      const counting: Reader['read'] = async (ranges) => {
-        const pages = await reader.read(ranges);
-        used.requests++;
-        used.values += pages
-          .flatMap(({ kvs }) => kvs)
-          .filter(({ value }) => Buffer.from(value).includes('note')).length;
-        return pages;
-      };
-      expect((await statusIn(scene, { ...reader, read: counting }))?.cells).toHaveLength(PROBED_CELLS_MAX);
-      expect(used.requests).toBeLessThan(30);
-      expect(used.values).toBeLessThanOrEqual(2_048);
-
-      const failing: Reader['read'] = (ranges) =>
-        ranges.some(({ key }) => Buffer.from(key).includes('/sends/'))
-          ? Promise.reject(new Error('too large'))
-          : reader.read(ranges);
-      const status = await statusIn(scene, { ...reader, read: failing });
-      expect(status).toMatchObject({ error: 'too large', total: { waiting: PROBED_CELLS_MAX } });
     }));
 });

@@ -1,17 +1,20 @@
 // What the tools learn about the calls of a service, from its workers' reports and from the store.
 
 import { expect, it } from 'vitest';
-import { prefixRange } from '../../../src/client/index.js';
+import { op, prefixRange } from '../../../src/client/index.js';
+import { LANES, laneOf } from '../../../src/client/recipes/ownership/lanes.js';
 import { Layout } from '../../../src/client/recipes/ownership/layout.js';
-import { crashError } from '../../../src/client/recipes/service/stored/results.js';
+import { PROBED_CELLS_MAX } from '../../../src/client/recipes/service/status/probe.js';
 import { healthOf, NO_CALLS } from '../../../src/client/recipes/service/status/report.js';
+import { inspectGroup } from '../../../src/client/recipes/service/status/status.js';
+import { crashError } from '../../../src/client/recipes/service/stored/results.js';
 import { REPORT_CELLS_MAX } from '../../../src/client/recipes/service/worker/reporter.js';
-import { inspectGroup, PROBED_CELLS_MAX } from '../../../src/client/recipes/service/status/status.js';
 import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import type { Reader } from '../../../src/client/recipes/shared/reader.js';
 import { diagnoseRecipes } from '../../../src/client/recipes/status/findings.js';
 import { findRecipes } from '../../../src/client/recipes/status/search.js';
 import { otherTask } from '../../support/client-spies.js';
+import { cellKeys, cellOutsideLanesOf, cellsInLaneOf } from '../../support/service-keys.js';
 import { inScene, type Scene } from './recipe-scene.js';
 
 const layout = new Layout('g');
@@ -43,7 +46,7 @@ async function findingsOf(scene: Scene): Promise<string[]> {
   return findings.map(({ severity, check, cause }) => `${severity} ${check}: ${cause}`);
 }
 
-/** The keys of a worker that owns `cells` with these loads, and then does nothing. */
+/** The keys of a worker that owns lanes with these loads, and then does nothing. */
 async function blockedWorker({ client }: Scene, name: string, loads: Record<string, number>): Promise<void> {
   const { lease } = await client.lease.session(600);
   const id = BigInt.asUintN(64, lease).toString(16);
@@ -53,6 +56,16 @@ async function blockedWorker({ client }: Scene, name: string, loads: Record<stri
   await client.ownership.group('g').add(Object.keys(loads));
   await Promise.all(Object.keys(loads).map((cell) => put(layout.assignment(id, cell), { token: 1 })));
 }
+
+async function putAll({ client }: Scene, keys: readonly string[]): Promise<void> {
+  for (let at = 0; at < keys.length; at += 100)
+    await client.kv
+      .txn()
+      .do(...keys.slice(at, at + 100).map((key) => op.put(key, '{}')))
+      .commit();
+}
+
+const numbered = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, i) => prefix + i);
 
 it('counts each kind of failure for a minute, and writes nothing before and after', () =>
   inScene(async (scene) => {
@@ -119,20 +132,19 @@ it('reports only the worst cells, counts all, and ends the report with the worke
     expect((await scene.client.kv.prefix(layout.callReports)).kvs).toEqual([]);
   }));
 
-it('finds the calls of a worker that cannot report, among more cells than it reads', () =>
+it('finds the calls of a worker that cannot report', () =>
   inScene(async (scene) => {
-    const many = Array.from({ length: PROBED_CELLS_MAX + 50 }, (_, i) => [`c${i}`, 1]);
-    await blockedWorker(scene, 'anna', Object.fromEntries([...many, ['hot', 2]]));
-    await blockedWorker(scene, 'bert', { small: 0.1 });
+    const small = cellOutsideLanesOf('hot');
+    await blockedWorker(scene, 'anna', { [laneOf('hot')]: 2 });
+    await blockedWorker(scene, 'bert', { [laneOf(small)]: 0.1 });
     await scene.client.kv.put(layout.callReport('bad'), '{"cells":[null,7],"rest":{"waiting":"x"}}');
-    for (const key of ['hot/owner/calls/work/1', 'hot/owner/calls/work/2', 'small/owner/calls/work/1'])
-      await scene.client.kv.put(`g/${key}`, '{}');
+    await putAll(scene, [...numbered(`${cellKeys('g', 'hot').calls}work/`, 2), `${cellKeys('g', small).calls}work/1`]);
     expect((await inspect(scene)).service?.cells).toMatchObject([{ health: 'ok' }, { health: 'ok' }]);
     await scene.sleep(8_000);
     expect((await inspect(scene)).service).toMatchObject({
       cells: [
         { cell: 'hot', worker: 'anna', health: 'stalled', waiting: 2 },
-        { cell: 'small', worker: 'bert', health: 'stalled', waiting: 1 },
+        { cell: small, worker: 'bert', health: 'stalled', waiting: 1 },
       ],
       total: { waiting: 3 },
     });
@@ -143,7 +155,69 @@ it('finds the calls of a worker that cannot report, among more cells than it rea
     expect((await inspectGroup({ ...reader, read }, layout)).service?.error).toBe('no leader');
   }));
 
-it('does not take a cell that is waking for one without an owner', () =>
+it('counts the cells of one lane exactly, also behind a backlog that outlasts a page', () =>
+  inScene(async (scene) => {
+    const cells = ['a', ...cellsInLaneOf('a', 3)];
+    const counts = [1_500, 3, 1_100, 1];
+    for (const [i, cell] of cells.entries())
+      await putAll(scene, numbered(`${cellKeys('g', cell).sends}stamp/work/`, counts[i] as number));
+    const { service } = await inspect(scene);
+    expect(cells.map((name) => service?.cells.find(({ cell }) => cell === name)?.waiting)).toEqual(counts);
+    expect(service?.total.waiting).toBe(2_604);
+  }));
+
+it('reads a bounded amount whatever the number of cells, and keeps the calls if it cannot read the sends', () =>
+  inScene(async (scene) => {
+    const cells = numbered('c', 6_000).map((cell) => cellKeys('g', cell));
+    await putAll(
+      scene,
+      cells.flatMap((keys) => [`${keys.calls}work/1`, `${keys.sends}stamp/work`, keys.due(1), `${keys.dead}timers/t`]),
+    );
+    const reader = readerIn(scene);
+    const used = { requests: 0, keys: 0, valueBytes: 0 };
+    const counting: Reader['read'] = async (ranges) => {
+      const pages = await reader.read(ranges);
+      used.requests++;
+      for (const { value } of pages.flatMap(({ kvs }) => kvs)) {
+        used.keys++;
+        used.valueBytes += value.length;
+      }
+      return pages;
+    };
+    const { service } = await inspectGroup({ ...reader, read: counting }, layout);
+    expect(service?.total).toMatchObject({ waiting: 18_000, deadLetters: 6_000 });
+    expect(service?.cells.length).toBeGreaterThanOrEqual(PROBED_CELLS_MAX);
+    expect(service?.cells.length).toBeLessThanOrEqual(2 * PROBED_CELLS_MAX);
+    expect(used.requests).toBeLessThan(30);
+    expect(used.keys).toBeLessThanOrEqual(13 * 1_024);
+    expect(used.valueBytes).toBe(0);
+
+    const failing: Reader['read'] = (ranges) =>
+      ranges.some(({ key }) => Buffer.from(key).includes('/sends/'))
+        ? Promise.reject(new Error('too large'))
+        : reader.read(ranges);
+    const partial = await inspectGroup({ ...reader, read: failing }, layout);
+    expect(partial.service).toMatchObject({ error: 'too large', total: { waiting: 12_000 } });
+  }));
+
+it('finds a service that has never had a worker, and passes its lanes in a few reads', () =>
+  inScene(async (scene) => {
+    await serviceOf(scene).send('a').work(0);
+    await putAll(
+      scene,
+      LANES.flatMap((lane) => numbered(`${layout.prefix(lane)}stored/c/values/`, 30)),
+    );
+    await scene.client.queue.open('later').enqueue(1);
+    expect(await findRecipes(readerIn(scene), Buffer.of(), [prefixRange('')], { readsMax: 8 })).toEqual({
+      recipes: [
+        { kind: 'ownership', name: 'g' },
+        { kind: 'queue', name: 'later' },
+      ],
+      skipped: [],
+    });
+  }));
+
+it('does not take a resource that was just added for one without an owner', () =>
   inScene(async (scene) => {
     await blockedWorker(scene, 'anna', {});
     await scene.client.ownership.group('g').add(['new']);
@@ -152,14 +226,16 @@ it('does not take a cell that is waking for one without an owner', () =>
     expect(await findingsOf(scene)).toEqual([expect.stringContaining('CRITICAL resources-unowned')]);
   }));
 
-it('finds nothing in a service whose cells are idle, until a call waits without a worker', () =>
+it('finds nothing in a service whose cells are idle, until its lanes have no worker', () =>
   inScene(async (scene) => {
     const worker = await serviceOf(scene).serve();
     await serviceOf(scene).at('a').work(0);
     await scene.sleep(125_000);
-    expect([(await inspect(scene)).resources, await findingsOf(scene)]).toEqual([[], []]);
+    expect([(await inspect(scene)).unowned, await findingsOf(scene)]).toEqual([[], []]);
     await worker.close();
-    expect(await findingsOf(scene)).toEqual([]);
+    expect(await findingsOf(scene)).toEqual([
+      'CRITICAL resources-unowned: The group has 0 workers, and these lanes are unassigned.',
+    ]);
     const call = serviceOf(scene).at('a').work(0).catch(ignore);
     await scene.sleep(8_000);
     expect(await findingsOf(scene)).toEqual([
@@ -167,6 +243,14 @@ it('finds nothing in a service whose cells are idle, until a call waits without 
       expect.stringContaining('cells-unhealthy: The cell "a" without an owner has 1 waiting call, the oldest for'),
     ]);
     await call;
+  }));
+
+it('only notes an imbalance that one busy lane causes', () =>
+  inScene(async (scene) => {
+    const idle = (from: number) => Object.fromEntries(LANES.slice(from, from + 32).map((lane) => [lane, 0]));
+    await blockedWorker(scene, 'anna', { ...idle(0), [LANES[0] as string]: 100 });
+    await blockedWorker(scene, 'bert', idle(32));
+    expect(await findingsOf(scene)).toEqual([expect.stringContaining('NOTE owners-unbalanced')]);
   }));
 
 it.each([
