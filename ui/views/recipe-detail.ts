@@ -1,6 +1,7 @@
 // The main figures of each kind of recipe, and the page of one recipe.
 
 import { MESSAGES, type OutboxStatus, readOutbox } from '../../src/client/recipes/outbox/status.js';
+import { isLane } from '../../src/client/recipes/ownership/lanes.js';
 import { Layout } from '../../src/client/recipes/ownership/layout.js';
 import type { ResourceStatus } from '../../src/client/recipes/ownership/status.js';
 import {
@@ -129,6 +130,7 @@ async function groupPage(name: string, params: URLSearchParams): Promise<Child> 
   const ordered = group.resources.toSorted((a, b) => +isOwned(a) - +isOwned(b) || (b.load ?? 0) - (a.load ?? 0));
   const { shown, pager } = paged('recipes', params, ordered, PAGE_RESOURCES);
   const rows = await Promise.all(shown.map(async (one) => ({ ...one, since: await ownedSince(one.owner?.token) })));
+  const hasLanes = group.resources.some(({ id }) => isLane(id));
   const selected = params.get('resource');
   const whyLink = (resource: string): Child =>
     link('recipes', { ...Object.fromEntries(params), resource }, 'why it moved');
@@ -160,7 +162,7 @@ async function groupPage(name: string, params: URLSearchParams): Promise<Child> 
     ),
     shown.length > 0 &&
       card(
-        'Resources: the unowned first, then by load',
+        `${hasLanes ? 'Lanes' : 'Resources'}: the unowned first, then by load`,
         table({ label: 'Resources', keyOf: ({ id }) => id, isStacked: true }, rows, [
           { name: 'Resource', isWide: true, cell: ({ id }) => keyText(utf8Of(id)) },
           { name: 'State', cell: (one) => (isOwned(one) ? one.state : badge('bad', one.state)) },
@@ -176,6 +178,8 @@ async function groupPage(name: string, params: URLSearchParams): Promise<Child> 
           },
         ]),
         pager,
+        hasLanes &&
+          footnote('Each cell belongs to one lane. To find it, run ', command('ownership owners GROUP CELL'), '.'),
       ),
   ];
 }

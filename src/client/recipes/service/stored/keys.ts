@@ -41,25 +41,33 @@ export interface LaneKeys {
 
 const lanesByLayout = new WeakMap<Layout, Map<string, LaneKeys>>();
 
+function newLaneKeys(layout: Layout, lane: string): LaneKeys {
+  const [prefix, owner] = [layout.prefix(lane), layout.owner(lane)];
+  return {
+    lane,
+    prefix,
+    owner,
+    calls: `${owner}/calls/`,
+    sends: `${owner}/sends/`,
+    due: `${owner}/due/`,
+    cells: `${owner}/cells/`,
+    stored: `${prefix}stored/`,
+    results: `${prefix}results/`,
+    replies: `${prefix}replies/`,
+    ids: `${prefix}ids/`,
+    dead: `${prefix}dead/`,
+  };
+}
+
 export function laneKeysOf(layout: Layout, lane: string): LaneKeys {
-  const lanes = lanesByLayout.getOrInsertComputed(layout, () => new Map<string, LaneKeys>());
-  return lanes.getOrInsertComputed(lane, () => {
-    const [prefix, owner] = [layout.prefix(lane), layout.owner(lane)];
-    return {
-      lane,
-      prefix,
-      owner,
-      calls: `${owner}/calls/`,
-      sends: `${owner}/sends/`,
-      due: `${owner}/due/`,
-      cells: `${owner}/cells/`,
-      stored: `${prefix}stored/`,
-      results: `${prefix}results/`,
-      replies: `${prefix}replies/`,
-      ids: `${prefix}ids/`,
-      dead: `${prefix}dead/`,
-    };
-  });
+  // Not every browser of the dashboard has `getOrInsertComputed`.
+  let lanes = lanesByLayout.get(layout);
+  if (lanes === undefined) {
+    lanes = new Map();
+    lanesByLayout.set(layout, lanes);
+  }
+  if (!lanes.has(lane)) lanes.set(lane, newLaneKeys(layout, lane));
+  return lanes.get(lane) as LaneKeys;
 }
 
 /** A due time is padded to this many digits, so that wake-ups sort by it. */
@@ -129,7 +137,9 @@ export class CellKeys {
   }
 
   result(method: string, id: string): string {
-    return GENERATED_ID.test(id) ? `${this.lane.replies}${id}/${this.cell}/${method}` : `${this.results}${method}/${id}`;
+    return GENERATED_ID.test(id)
+      ? `${this.lane.replies}${id}/${this.cell}/${method}`
+      : `${this.results}${method}/${id}`;
   }
 
   /** The prefix that a caller watches for the result of the call with `id`. */
