@@ -125,6 +125,8 @@ export { SagaRecords } from './recipes/saga/records.js';
 export type { SagaContext, SagaStep } from './recipes/saga/runner.js';
 export { Saga, type SagaOptions, Sagas, type SagaWorkerOptions, type SagaWorkOptions } from './recipes/saga/saga.js';
 export type { SagaSummary } from './recipes/saga/status.js';
+export type { SendStatus } from './recipes/service/caller/dead-letters.js';
+export type { ServiceCallOptions } from './recipes/service/caller/request.js';
 export type { FinishedCall } from './recipes/service/cell/call.js';
 export type {
   CellState,
@@ -137,12 +139,10 @@ export type {
   ServiceDefinition,
   Timers,
 } from './recipes/service/definition.js';
-export { MethodError } from './recipes/service/stored/results.js';
-export { CellView } from './recipes/service/reads/view.js';
-export type { ServiceCallOptions } from './recipes/service/caller/request.js';
-export type { SendStatus } from './recipes/service/caller/dead-letters.js';
-export { type CellClient, type CellSender, type ServeOptions, Service } from './recipes/service/service.js';
 export { CellCollection } from './recipes/service/method/state.js';
+export { CellView } from './recipes/service/reads/view.js';
+export { type CellClient, type CellSender, type ServeOptions, Service } from './recipes/service/service.js';
+export { MethodError } from './recipes/service/stored/results.js';
 export { CellWorker } from './recipes/service/worker/worker.js';
 export { RecipeWorker, type WorkerOptions } from './recipes/shared/worker.js';
 export { type LinkedKeys, type LinkOptions, RegionLink } from './regions/link.js';

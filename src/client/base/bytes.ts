@@ -11,6 +11,17 @@ export type Bytes = string | Uint8Array;
 /** Converts a key to a string with one character per byte, for use as the key of a Map. */
 export const nameOf = (key: Uint8Array): string => (Buffer.isBuffer(key) ? key : Buffer.from(key)).toString('latin1');
 
+const NOT_ASCII = /[^\0-\x7f]/;
+
+/** The `nameOf` a key that is given as well-formed text. */
+export const nameOfText = (key: string): string => (NOT_ASCII.test(key) ? Buffer.from(key).toString('latin1') : key);
+
+/** The key that has this `nameOf`. */
+export const keyOfName = (name: string): Buffer => Buffer.from(name, 'latin1');
+
+/** The same key as text, in which invalid UTF-8 is replaced. */
+export const textOfName = (name: string): string => (NOT_ASCII.test(name) ? keyOfName(name).toString() : name);
+
 /** Throws TypeError unless `value` is well-formed text or bytes. `name` is the argument's name in the error. */
 export function toBytes(value: Bytes, name = 'key'): Uint8Array {
   // UTF-8 encodes every lone surrogate as the same replacement character, so different keys would collide.

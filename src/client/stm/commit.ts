@@ -1,12 +1,6 @@
 // Builds the transaction that commits an attempt, sends it, and names its outcome.
 
-import {
-  type CompareInit,
-  type RequestOpInit,
-  SpaceReserve,
-  type TxnRequestInit,
-  type TxnResponse,
-} from '../../../proto/gen/rpc.js';
+import { type CompareInit, type RequestOpInit, SpaceReserve, type TxnResponse } from '../../../proto/gen/rpc.js';
 import { clientErrors, errors, type RpcError } from '../../errors.js';
 import { callSafely } from '../base/callbacks.js';
 import { hadNoEffect } from '../base/timing.js';
@@ -39,8 +33,18 @@ interface Source {
   readonly guards: readonly CompareInit[];
   readonly reads: ReadSet;
   readonly writes: WriteSet;
-  readonly misuse: MisuseDetector;
+  readonly misuse: Pick<MisuseDetector, 'fixWrites'>;
 }
+
+/** The contents of one transaction. Its writes and its parts take effect if the comparisons hold. */
+export interface CommitRequest {
+  readonly compare: readonly CompareInit[];
+  readonly writes: RequestOpInit[];
+  readonly parts: readonly RequestOpInit[];
+  readonly failure: readonly RequestOpInit[];
+}
+
+export type SendCommit = (request: CommitRequest) => Promise<TxnResponse>;
 
 /** What one commit sends. It may take several requests, and none of them may include a later write. */
 interface Contents {
@@ -58,24 +62,17 @@ export class Committer {
   reserve: SpaceReserve = SpaceReserve.NO_RESERVE;
   /** Sees the direct writes of the functions that make the parts. */
   scopeOfParts: WriteScope | undefined;
-  /** If it returns true for the prepared parts, nothing is sent and the outcome is `conflict`. Only services set it. */
-  needsSeparateCommits: ((parts: readonly StmPart[]) => boolean) | undefined;
-  /** Rearranges the puts and deletions of a transaction with so many comparisons and parts. Only services set it. */
-  arrangeWrites: ((writes: RequestOpInit[], comparisons: number, parts: number) => RequestOpInit[]) | undefined;
-  /** Sends the transaction in place of the attempt's `Kv`. Only services set it. */
-  sendInstead: ((request: TxnRequestInit) => Promise<TxnResponse>) | undefined;
-  /** If it resolves to true for the error of the transaction, the same writes are sent once more. Only services set it. */
-  recoversFrom: ((error: unknown) => Promise<boolean>) | undefined;
-  /** Replaces that of the attempt for the transaction. Only services set it. */
-  timeoutMs: number | undefined;
+  readonly #sendCommit: SendCommit | undefined;
   readonly #source: Source;
   /** Set once the commit has written. */
   #committedRevision: number | undefined;
   /** The error of a request that may have taken effect. */
   #unknownOutcome: RpcError | undefined;
 
-  constructor(source: Source) {
+  /** By default, it sends its transactions with the `kv` and the `options` of the source. */
+  constructor(source: Source, send?: SendCommit) {
     this.#source = source;
+    this.#sendCommit = send;
   }
 
   get mayHaveWritten(): boolean {
@@ -96,20 +93,13 @@ export class Committer {
     misuse.fixWrites();
     for (const validate of writeSet.validations) await validate();
     const writes = new Map(writeSet.latest);
-    if (this.needsSeparateCommits?.(parts)) return 'conflict';
     const guards = [...this.#source.guards, ...parts.flatMap(({ guard = [] }) => guard)];
 
     if (writes.size === 0 && parts.length === 0) {
       // An attempt without writes cannot conflict, because all its reads saw one revision.
       return (await this.#guardsHold(guards)) ? 'committed' : 'guardFailed';
     }
-    const contents = { writes, parts, guards };
-    try {
-      if (await this.#write(contents)) return 'committed';
-    } catch (error) {
-      if (this.recoversFrom === undefined || this.mayHaveWritten || !(await this.recoversFrom(error))) throw error;
-      if (await this.#write(contents)) return 'committed';
-    }
+    if (await this.#write({ writes, parts, guards })) return 'committed';
     return (await this.#guardsHold(guards)) ? 'conflict' : 'guardFailed';
   }
 
@@ -165,7 +155,7 @@ export class Committer {
     assumed: LeasesByWrite,
     leasesAre: 'verified' | 'unverified',
   ): Promise<{ succeeded: boolean; leases: LeasesByWrite }> {
-    const { kv, options, reads } = this.#source;
+    const { reads } = this.#source;
     const verified = leasesAre === 'verified' ? [...assumed] : [];
     const comparisons = [
       ...reads.unchanged(),
@@ -176,26 +166,25 @@ export class Committer {
     const ops = [...contents.writes].map(([name, write]) =>
       operationOf(write, assumed.get(write) ?? reads.get(name)?.lease ?? 0n),
     );
-    const arranged = this.arrangeWrites?.(ops, comparisons.length, contents.parts.length) ?? ops;
-    const success = [...arranged, ...contents.parts.map((part) => part.op)];
     const failure = verified.map(([{ key }]) => ({ requestRange: { key, ...KEY_AND_LEASE } }));
-    const { reserve, sendInstead, timeoutMs } = this;
-    const checked = (): (() => Promise<TxnResponse>) => {
-      const txn = Txn.setReserve(kv.txn(), reserve)
-        .do(...success)
-        .else(...failure);
-      if (comparisons.length > 0) txn.if(...comparisons);
-      return () => txn.commit(timeoutMs === undefined ? options : { ...options, timeoutMs });
-    };
-    const send =
-      sendInstead === undefined ? checked() : () => sendInstead({ compare: comparisons, success, failure, reserve });
-    const { succeeded, responses, header } = await send().catch((error: RpcError) => {
+    const request = { compare: comparisons, writes: ops, parts: contents.parts.map((part) => part.op), failure };
+    const sent = this.#sendCommit?.(request) ?? this.#sendAlone(request);
+    const { succeeded, responses, header } = await sent.catch((error: RpcError) => {
       if (!hadNoEffect(error)) this.#unknownOutcome = error;
       throw error;
     });
     if (succeeded) this.#onCommitted(contents, header?.revision ?? 0);
     const leases = new Map(verified.map(([write], i) => [write, responses[i]?.responseRange?.kvs[0]?.lease ?? 0n]));
     return { succeeded, leases };
+  }
+
+  #sendAlone({ compare, writes, parts, failure }: CommitRequest): Promise<TxnResponse> {
+    const { kv, options } = this.#source;
+    const txn = Txn.setReserve(kv.txn(), this.reserve)
+      .do(...writes, ...parts)
+      .else(...failure);
+    if (compare.length > 0) txn.if(...compare);
+    return txn.commit(options);
   }
 
   #onCommitted({ parts }: Contents, revision: number): void {

@@ -18,6 +18,12 @@ import { ReadSet } from './read-set.js';
 import { isKnownAsOneCluster, verifyOneCluster } from './same-cluster.js';
 import { type Included, type Write, WriteSet } from './write-set.js';
 
+/** What several attempts that share a commit have read and written so far. */
+export interface OuterAttempt {
+  readonly reads: ReadSet;
+  readonly writes: WriteSet;
+}
+
 export class AttemptInternals {
   readonly kv: Kv;
   /** The timeout and the signal of its requests. */
@@ -27,8 +33,6 @@ export class AttemptInternals {
   readonly writes: WriteSet;
   readonly misuse: MisuseDetector;
   readonly committer: Committer;
-  /** Adds a send to the writes. Only the attempt of a service's method has it. */
-  sendToCell: ((group: string, cell: string, method: string, input: unknown) => void) | undefined;
   #connection: Connection | undefined;
   #directReads: DirectReads | undefined;
   /** The keys that the function has written after it had read them only with the client, by their `nameOf`. */
@@ -37,7 +41,7 @@ export class AttemptInternals {
   #otherClients: Set<Connection> | undefined;
 
   /** An attempt that is nested in `outer` shares its read set, and sees its writes. */
-  constructor(kv: Kv, options: CallOptions, guards: readonly CompareInit[], outer: AttemptInternals | undefined) {
+  constructor(kv: Kv, options: CallOptions, guards: readonly CompareInit[], outer: OuterAttempt | undefined) {
     this.kv = kv;
     this.options = options;
     this.guards = guards.map(resolveGuard);

@@ -16,7 +16,7 @@ import { type Bytes, nameOf, toBytes } from '../base/bytes.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
 import { guardKind } from '../kv/conditions.js';
 import type { Kv } from '../kv/kv.js';
-import { AttemptInternals, INTERNALS, internalsOf } from './internals.js';
+import { AttemptInternals, INTERNALS, type OuterAttempt } from './internals.js';
 import type { StmPart } from './write-set.js';
 
 export { checkAttempt } from './internals.js';
@@ -65,8 +65,8 @@ export class StmAttempt {
   }
 
   /** @internal */
-  constructor(kv: Kv, options: CallOptions, guards: readonly CompareInit[] = [], outer?: StmAttempt) {
-    this.#internals = new AttemptInternals(kv, options, guards, outer && internalsOf(outer));
+  constructor(kv: Kv, options: CallOptions, guards: readonly CompareInit[] = [], outer?: OuterAttempt) {
+    this.#internals = new AttemptInternals(kv, options, guards, outer);
   }
 
   /** The value of a key, or undefined if the key does not exist. */

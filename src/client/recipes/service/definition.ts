@@ -4,8 +4,8 @@ import { callback, check, checkOptions, type Kind, keySegment, record } from '..
 import type { AttemptCollection } from '../../collection/attempt.js';
 import { type ReplaceOptions, type Schema, schemaKind } from '../../collection/codec.js';
 import type { StmAttempt } from '../../stm/stm.js';
-import type { CellView } from './reads/view.js';
 import type { CellCollection } from './method/state.js';
+import type { CellView } from './reads/view.js';
 
 export type Schemas = Readonly<Record<string, Schema>>;
 export type Output<S extends Schema> = NonNullable<S['~standard']['types']>['output'];

@@ -68,7 +68,7 @@ export function traceRun<T>(
   const attributes = {
     ...attributesOf(traced, cell, call.method, call.id),
     'hexkeep.call.run': call.runs,
-    'hexkeep.call.wait_ms': Math.round((call.firstRunMs ?? call.arrivedMs) - call.arrivedMs),
+    'hexkeep.call.wait_ms': Math.round(call.waitMs(call.arrival.atMs)),
   };
   const name = `run ${traced.layout.name}/${call.method}`;
   const parent = contextOf(stored as TraceFields);

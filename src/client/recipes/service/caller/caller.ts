@@ -1,47 +1,36 @@
-// Sends the calls of one process to one cell through the store.
+// Sends the calls of one process to the cells of a group through the store.
 
 import type { KeyValue } from '../../../../../proto/gen/kv.js';
 import { SpaceReserve, type TxnRequestInit, type TxnResponse } from '../../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../../errors/service.js';
 import { Code, clientErrors, errors, RpcError } from '../../../../errors.js';
-import { messageOf } from '../../../base/callbacks.js';
-import { unlessAborted, whenAborted, withCancellation } from '../../../base/cancellation.js';
-import type { ClientTimer } from '../../../base/environment.js';
+import { unlessAborted, withCancellation } from '../../../base/cancellation.js';
+import { NESTED_PER_TXN_MAX } from '../../../base/limits.js';
+import { randomId, uniqueId } from '../../../base/random.js';
 import { hadNoEffect, isRefused, isTransient, persistently, untilWoken } from '../../../base/timing.js';
 import { op, when } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { backOff } from '../../shared/back-off.js';
-import type { CellCommits } from '../stored/lane-batcher.js';
+import { commitTogether } from '../../shared/commits.js';
+import type { UpgradeGate } from '../migration/upgrade.js';
 import type { Expiry } from '../stored/expiry.js';
-import { CELL_IDLE_MS, wakeCell } from '../idle.js';
 import { hashOfInput, isOfOtherInput } from '../stored/input-hash.js';
-import {
-  type CellKeys,
-  encodeError,
-  isFailure,
-  objectOf,
-  RESULT_SECONDS,
-  type Request,
-  type Result,
-} from '../stored/results.js';
+import { type CellKeys, generatedId, TAG_CHARS } from '../stored/keys.js';
+import { LaneBatcher } from '../stored/lane-batcher.js';
+import { encodeError, isFailure, objectOf, RESULT_SECONDS, type Request, type Result } from '../stored/results.js';
 import { unsentError } from './request.js';
-import { Results } from './result-watch.js';
+import { ResultWatches } from './result-watch.js';
 
 const WAITING_CALLS_MAX = 10_000;
 /** A waiting call repeats its request this often, in case the watch has failed or the call was lost in a restore. */
 const REPEAT_MS = 2_000;
 /** How long a call may exceed its deadline to learn its outcome. */
 const SETTLE_MS = 1_000;
-/** How long the watch stays open without calls. */
-const IDLE_MS = 10_000;
-/** A cell that had a waiting call this recently has not left its group for being idle. */
-const AWAKE_MS = CELL_IDLE_MS / 2;
 
 export interface Calling extends GroupAccess {
   readonly expiry: Expiry;
   readonly closed: AbortSignal;
-  /** Stores and withdraws the calls to all cells. */
-  readonly submissions: CellCommits;
+  readonly upgrade: UpgradeGate;
 }
 
 /** What is known of a call's key. The states follow each other in this order. */
@@ -62,6 +51,7 @@ type Ending =
   | { readonly reason: 'failed'; readonly error: RpcError };
 
 interface Pending {
+  readonly keys: CellKeys;
   readonly request: Request;
   readonly callKey: string;
   readonly resultKey: string;
@@ -77,89 +67,108 @@ class IdInUse extends Error {}
 
 export class Caller {
   readonly #calling: Calling;
-  readonly #keys: CellKeys;
-  readonly #results: Results;
-  readonly #close: () => void;
-  #idle: ClientTimer | undefined;
-  #waiting = 0;
-  /** Whether the latest call to end has got its result from an owner. */
-  #isServed = false;
-  /** When it last looked for the cell in its group, and why the cell could not be added then. */
-  #wake: { readonly atMs: number; error?: unknown } | undefined;
+  readonly #results: ResultWatches;
+  /** Stores and withdraws the calls. */
+  readonly #submissions: LaneBatcher<TxnRequestInit, TxnResponse>;
+  /** The number of waiting calls of each cell. None is 0. */
+  readonly #waiting = new Map<string, number>();
+  #tag: string | undefined;
 
-  /** It closes by itself when it is idle, and then calls `onClose`. */
-  constructor(calling: Calling, keys: CellKeys, onClose: () => void) {
+  constructor(calling: Calling) {
+    const { connection } = calling;
     this.#calling = calling;
-    this.#keys = keys;
-    this.#results = new Results(calling.watches, keys.results);
-    this.#close = () => {
-      stopListening();
-      this.#idle?.cancel();
-      this.#results.close();
-      onClose();
-    };
-    const stopListening = whenAborted(calling.closed, this.#close);
+    this.#results = new ResultWatches(calling);
+    this.#submissions = new LaneBatcher(
+      calling,
+      (requests, options) => commitTogether(connection, requests, options),
+      NESTED_PER_TXN_MAX,
+    );
+  }
+
+  readonly newId = (): string => {
+    const { environment } = this.#calling.connection;
+    this.#tag ??= randomId(environment, TAG_CHARS);
+    return generatedId(this.#tag, uniqueId(environment));
+  };
+
+  #countWaiting(cell: string, change: number): void {
+    const waiting = (this.#waiting.get(cell) ?? 0) + change;
+    if (waiting > 0) this.#waiting.set(cell, waiting);
+    else this.#waiting.delete(cell);
   }
 
   /** Resolves to the stored result. */
-  async call(request: Request): Promise<Uint8Array> {
-    const { connection, closed } = this.#calling;
-    const { cell, calls, results } = this.#keys;
+  async call(keys: CellKeys, request: Request): Promise<Uint8Array> {
+    const { connection, closed, upgrade } = this.#calling;
+    const { cell } = keys;
     const { environment } = connection;
-    if (this.#waiting >= WAITING_CALLS_MAX)
+    const beganMs = environment.nowMs();
+    const { timeoutMs, signal: ownSignal } = request;
+    const passing = upgrade.pass({ timeoutMs, ...(ownSignal && { signal: ownSignal }) });
+    if (passing !== undefined)
+      await passing.catch((error: RpcError) => {
+        // A refused login or permission says nothing about any call.
+        throw isRefused(error) ? error : unsentError(cell, request, error, this.#beforeStore(cell, error));
+      });
+    if ((this.#waiting.get(cell) ?? 0) >= WAITING_CALLS_MAX)
       throw unsentError(cell, request, serviceErrors.backlogFull(cell, WAITING_CALLS_MAX));
     const pending: Pending = {
+      keys,
       request,
-      callKey: calls + request.name,
-      resultKey: results + request.name,
+      callKey: keys.calls + request.name,
+      resultKey: keys.result(request.method, request.id),
       delivery: { state: 'unsent' },
       replaces: undefined,
       lastError: undefined,
     };
-    const beganMs = environment.nowMs();
+    const leftMs = passing === undefined ? timeoutMs : Math.max(0, beganMs + timeoutMs - environment.nowMs());
     let deadline: RpcError | undefined;
     const timedOut = (): RpcError => (deadline = serviceErrors.noResponse());
-    this.#waiting++;
-    this.#idle?.cancel();
+    this.#countWaiting(cell, 1);
     try {
-      return await withCancellation(environment, [closed, request.signal], request.timeoutMs, timedOut, (signal) =>
+      return await withCancellation(environment, [closed, ownSignal], leftMs, timedOut, (signal) =>
         this.#untilResult(pending, signal),
       );
     } catch (error) {
       if (error instanceof IdInUse) throw serviceErrors.idReused(request.name, cell);
-      this.#isServed = false;
-      if (closed.aborted || request.signal?.aborted === true)
+      if (closed.aborted || ownSignal?.aborted === true)
         return await this.#settle(pending, { reason: 'cancelled' }, beganMs);
       if (error === deadline) return await this.#settle(pending, { reason: 'timedOut' }, beganMs);
       return await this.#settle(pending, { reason: 'failed', error: error as RpcError }, beganMs);
     } finally {
-      if (--this.#waiting === 0 && !closed.aborted) this.#idle = environment.after(IDLE_MS, this.#close);
+      this.#countWaiting(cell, -1);
     }
+  }
+
+  /** The error of a call with a generated ID whose first request, which only reads, has failed. */
+  #beforeStore(cell: string, error: RpcError): RpcError {
+    if (error.code === Code.canceled) return serviceErrors.cancelled(cell);
+    return isTransient(error) ? serviceErrors.timedOut(cell, error.message, error) : error;
   }
 
   async #untilResult(pending: Pending, signal: AbortSignal): Promise<Uint8Array> {
     const { connection, expiry } = this.#calling;
     const sleeping = new Set<() => void>();
     let watched: KeyValue | undefined;
-    const unsubscribe = this.#results.listen(pending.resultKey, (result) => {
-      watched = result;
-      for (const wake of sleeping) wake();
-    });
+    const unsubscribe = this.#results.listen(
+      pending.keys.resultsLike(pending.request.id),
+      pending.resultKey,
+      (result) => {
+        watched = result;
+        for (const wake of sleeping) wake();
+      },
+    );
     const own = (): KeyValue | undefined => (watched !== undefined && isOwn(pending, watched) ? watched : undefined);
     try {
-      for (let round = 0, failures = 0; ; round++) {
+      for (let failures = 0; ;) {
         signal.throwIfAborted();
         try {
           watched = undefined;
           let result = await this.#submit(pending, signal);
-          if (result === undefined) this.#wakeCell(round === 0 && this.#isServed ? AWAKE_MS : REPEAT_MS / 2);
           if (result === undefined && own() === undefined && !signal.aborted)
             await untilWoken(connection.environment, sleeping, REPEAT_MS, signal);
           result ??= own();
-          if (result !== undefined && isFinal(pending, result)) {
-            this.#isServed ||= isOwn(pending, result);
-            return result.value;
-          }
+          if (result !== undefined && isFinal(pending, result)) return result.value;
           pending.replaces = result;
         } catch (error) {
           if (error instanceof IdInUse) throw error;
@@ -175,7 +184,7 @@ export class Caller {
 
   /** Stores the call unless it is waiting or has another result than the one that it replaces. Resolves to that result. */
   async #submit(pending: Pending, signal: AbortSignal): Promise<KeyValue | undefined> {
-    const { request, callKey, resultKey, replaces, delivery } = pending;
+    const { keys, request, callKey, resultKey, replaces, delivery } = pending;
     const lease = await unlessAborted(this.#calling.expiry.lease(request.timeoutMs / 1_000), signal);
     const txn = {
       compare: [when.modRevision(resultKey, '=', replaces?.modRevision ?? 0), when.missing(callKey)],
@@ -185,7 +194,7 @@ export class Caller {
       reserve: SpaceReserve.HALF_RESERVE,
     };
     if (delivery.state === 'unsent') pending.delivery = { state: 'uncertain' };
-    const { succeeded, responses, header } = await this.#commit(txn, lease, signal).catch((error: unknown) => {
+    const { succeeded, responses, header } = await this.#commit(keys, txn, lease, signal).catch((error: unknown) => {
       if (hadNoEffect(error)) pending.delivery = delivery;
       else if (delivery.state === 'unsent' && errors.noSpace.is(error)) pending.delivery = { state: 'refused' };
       throw error;
@@ -199,25 +208,13 @@ export class Caller {
       throw new IdInUse();
     const revision = header?.revision ?? 0;
     pending.delivery = { state: 'waiting', revision };
-    this.#results.followFrom(revision);
+    this.#results.followFrom(keys.resultsLike(request.id), revision);
     return undefined;
   }
 
   /** A request gets the highest reserve of its transactions, and fails for all of them if it has lost a lease. */
-  #commit(txn: TxnRequestInit, lease: bigint, signal: AbortSignal): Promise<TxnResponse> {
-    return this.#calling.submissions.add(this.#keys.cell, txn, { signal }, `${txn.reserve} ${lease}`);
-  }
-
-  /** Adds the cell to its group, unless that was tried in the last `ms`. The call must be waiting already: see idle.ts. */
-  #wakeCell(ms: number): void {
-    const { connection, closed } = this.#calling;
-    const atMs = connection.environment.nowMs();
-    if (this.#wake !== undefined && atMs - this.#wake.atMs < ms) return;
-    const wake: { readonly atMs: number; error?: unknown } = { atMs };
-    this.#wake = wake;
-    wakeCell(this.#calling, this.#keys.cell, { signal: closed }).catch((error: unknown) => {
-      wake.error = error;
-    });
+  #commit({ lane }: CellKeys, txn: TxnRequestInit, lease: bigint, signal: AbortSignal): Promise<TxnResponse> {
+    return this.#submissions.add(lane, txn, { signal }, `${txn.reserve} ${lease}`);
   }
 
   /** Ends a call that has stopped waiting. Resolves to its result if it has one after all, and otherwise rejects. */
@@ -268,8 +265,8 @@ export class Caller {
 
   /** Replaces the call with an error, unless it has a result. No earlier request with its ID can succeed afterwards. */
   async #withdraw(pending: Pending, ending: Ending, signal: AbortSignal): Promise<Uint8Array | RpcError> {
-    const { callKey, resultKey, replaces } = pending;
-    const { cell } = this.#keys;
+    const { keys, callKey, resultKey, replaces } = pending;
+    const { cell } = keys;
     const lease = await unlessAborted(this.#calling.expiry.lease(RESULT_SECONDS), signal);
     const withdrawn = encodeError(serviceErrors.cancelled(cell), true);
     const txn = {
@@ -278,7 +275,7 @@ export class Caller {
       failure: [op.get(resultKey)],
       reserve: SpaceReserve.FULL_RESERVE,
     };
-    const response = await this.#commit(txn, lease, signal).catch((refusal: unknown) => {
+    const response = await this.#commit(keys, txn, lease, signal).catch((refusal: unknown) => {
       if (!this.#calling.expiry.recoversFrom(refusal)) throw refusal;
     });
     if (response?.succeeded) return this.#explain(pending, ending, signal);
@@ -289,8 +286,7 @@ export class Caller {
   }
 
   /** The error of a call that is known to have had no effect. */
-  #errorOf({ delivery, lastError }: Pending, ending: Ending): RpcError {
-    const { cell } = this.#keys;
+  #errorOf({ keys: { cell }, delivery, lastError }: Pending, ending: Ending): RpcError {
     if (ending.reason === 'failed') return ending.error;
     if (ending.reason === 'cancelled') return serviceErrors.cancelled(cell);
     if (delivery.state === 'waiting') return serviceErrors.timedOut(cell, 'no owner has completed it');
@@ -300,11 +296,11 @@ export class Caller {
 
   /** Like `#errorOf`, but for a call that has waited in vain, it finds out whether the cell has an owner. It never rejects. */
   async #explain(pending: Pending, ending: Ending, signal: AbortSignal): Promise<RpcError> {
-    const { cell, owner: ownerKey } = this.#keys;
+    const { cell, lane } = pending.keys;
     if (ending.reason !== 'timedOut' || pending.delivery.state !== 'waiting') return this.#errorOf(pending, ending);
     let owner: string | undefined;
     try {
-      owner = await this.#calling.kv.getText(ownerKey, { signal });
+      owner = await this.#calling.kv.getText(lane.owner, { signal });
     } catch {
       return this.#errorOf(pending, ending);
     }
@@ -313,16 +309,13 @@ export class Caller {
         cell,
         `its owner ${JSON.stringify(owner)} is overloaded or stalled, or has just ended`,
       );
-    const cause = withoutOutcome(this.#wake?.error);
-    if (cause !== undefined)
-      return serviceErrors.timedOut(cell, `the cell could not be added to its group: ${messageOf(cause)}`, cause);
     return serviceErrors.timedOut(cell, 'the cell has no owner, so check that a process serves it');
   }
 
   /** `failure` says why the outcome could not be learned. */
-  #unknown({ request, lastError }: Pending, ending: Ending, failure: RpcError | undefined): RpcError {
+  #unknown({ keys, request, lastError }: Pending, ending: Ending, failure: RpcError | undefined): RpcError {
     const unknown = (code: Code, cause: RpcError): RpcError =>
-      serviceErrors.outcomeUnknown(code, this.#keys.cell, request.id, cause);
+      serviceErrors.outcomeUnknown(code, keys.cell, request.id, cause);
     // The code of a refusal would deny an effect.
     if (ending.reason === 'failed')
       return unknown(isRefused(ending.error) ? Code.unavailable : ending.error.code, ending.error);

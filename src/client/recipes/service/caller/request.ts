@@ -3,10 +3,9 @@
 import { serviceErrors } from '../../../../errors/service.js';
 import { clientErrors, type RpcError } from '../../../../errors.js';
 import { checkOptions, type Fields, type Kind, nonEmptyText, protective, signal } from '../../../base/arguments.js';
-import type { ClientEnvironment } from '../../../base/environment.js';
-import { uniqueId } from '../../../base/random.js';
 import { storable } from '../../../base/storable.js';
 import { CALL_TIMEOUT_MS_DEFAULT } from '../../../connection/options.js';
+import { resourceId } from '../../ownership/context.js';
 import { hashOfInput } from '../stored/input-hash.js';
 import { type Request, withFields } from '../stored/results.js';
 
@@ -41,19 +40,26 @@ export const serviceCallOptions: Fields<ServiceCallOptions> = {
   signal,
 };
 
+/** The name of a cell that gets a call or a send. It is part of every key and report of the cell. */
+export const cellName: Kind = {
+  takes: `${resourceId.takes}, of up to ${ID_CHARS_MAX} characters`,
+  accepts: (name) => resourceId.accepts(name) && (name as string).length <= ID_CHARS_MAX,
+};
+
+/** `newId` generates an ID for a call that has none. */
 export function requestOf(
-  environment: ClientEnvironment,
+  newId: () => string,
   [cell, method]: readonly [string, string],
   input: unknown,
   options: ServiceCallOptions = {},
 ): Request {
   checkOptions(options, serviceCallOptions);
-  const { id = uniqueId(environment), timeoutMs = CALL_TIMEOUT_MS_DEFAULT, signal } = options;
+  const { id = newId(), timeoutMs = CALL_TIMEOUT_MS_DEFAULT, signal } = options;
   const json = Buffer.from(JSON.stringify({ input: storable('input', input) }));
   const isIdChosen = options.id !== undefined;
   const inputHash = isIdChosen ? hashOfInput(json) : undefined;
   const stored = isIdChosen ? withFields(json, { inputHash }) : json;
-  const request = { id, isIdChosen, inputHash, name: `${method}/${id}`, json: stored, timeoutMs, signal };
+  const request = { method, id, isIdChosen, inputHash, name: `${method}/${id}`, json: stored, timeoutMs, signal };
   if (signal?.aborted === true)
     throw unsentError(cell, request, clientErrors.canceled(), serviceErrors.cancelled(cell));
   return request;

@@ -1,211 +1,206 @@
-// The waiting calls of one cell, and the order in which they run: first come, first served. A send or a timer joins
-// them when it is due. It has no deadline, so it is neither refused nor passed over, and sends keep their order.
-//
-// In an overloaded cell the oldest calls are about to be withdrawn, and each that is makes its whole commit fail. The owner
-// knows no deadlines, because a caller may also cancel with a signal. It learns the age at which callers give up, and passes
-// over the calls of about that age. A call whose caller is more patient outgrows that age, and then comes first again.
+// All that one cell has in memory, kept up to date by the changes of its keys: its contents, calls, sends and wake-ups.
 
-import { nameOf } from '../../../base/bytes.js';
-import type { CacheChange } from '../../../watch/near-cache.js';
-import { Call } from './call.js';
-import type { CellKeys } from '../stored/results.js';
-import { callNameOf, decodeSend, type StoredSend } from '../stored/sends.js';
-import { Schedule } from './schedule.js';
+import { invariant } from '../../../../errors.js';
+import { nameOfText, textOfName } from '../../../base/bytes.js';
+import { type ClientEnvironment, wallMs } from '../../../base/environment.js';
+import type { Change } from '../stored/entry.js';
+import { type CellKeys, splitName } from '../stored/keys.js';
+import type { LaneAccess } from '../worker/serving.js';
+import { type Arrival, Call, type DirectSource, type Ended } from './call.js';
+import { CallLine } from './call-line.js';
+import { Contents } from './contents.js';
+import { inOrder } from './order.js';
+import { SendLine } from './send-line.js';
+import { Stalls } from './stalls.js';
 
-export const BACKLOG_CALLS_MAX = 10_000;
-/** The overload has ended when no caller has given up for this long, plus the margin. */
-const RECOVERY_MS = 1_000;
-/** A call needs this many times the duration of a commit, plus a constant, to be sure of its result. */
-const MARGIN_COMMITS = 2;
-const MARGIN_MS_MIN = 20;
-/** One quick commit shortens the estimate only to this fraction. */
-const COMMIT_MS_DECAY = 0.9;
+/** The estimated size of a cell that has nothing. */
+const CELL_BYTES = 4_096;
+/** While the retries of a cell need more memory than this, its other sends wait for their first attempt. */
+const RETRY_BYTES_MAX = 16 * 2 ** 20;
 
-const KINDS = ['call', 'send', 'timer'] as const;
-
-/** A call that has left the backlog. */
-export interface Ended {
-  readonly call: Call;
-  readonly atMs: number;
-  /** Its caller has stopped waiting, whatever a commit in flight does with it. */
-  readonly isAbandoned: boolean;
-}
-
-/** The latest call that was withdrawn when it was its turn. A single one is not an overload. */
-interface Withdrawal {
-  readonly atMs: number;
-  readonly ageMs: number;
-  readonly isRepeated: boolean;
-}
-
-/** A stored call, send or timer that is ready to run, with the `nameOf` its key. */
-interface Arrival {
-  readonly name: string;
-  readonly call: Call;
-  readonly revision: number;
-}
-
-const callOf = (send: StoredSend, atMs: number): Call =>
-  new Call(callNameOf(send), send.kv.value, { kind: 'sent', send }, atMs);
+const NOTHING: Iterator<Call, undefined> = { next: () => ({ done: true, value: undefined }) };
 
 export class Backlog {
-  /** Invariant: each send or timer of the cell is either here or in `#stored`. */
-  readonly schedule = new Schedule();
-  /** The `nameOf` each prefix. */
-  readonly #prefixes: Readonly<Record<'call' | StoredSend['kind'], string>>;
-  /** The oldest first. */
-  readonly #calls = new Set<Call>();
-  /** The sends and timers among them, which do not count against the limit. */
-  readonly #sends = new Set<Call>();
-  /** The calls that arrived when `#calls` was full. They only wait for their error. */
-  readonly #excess = new Set<Call>();
-  /** By the `nameOf` their keys. Invariant: each is in `#calls` or in `#excess`. */
-  readonly #stored = new Map<string, Call>();
-  readonly #passedOver = new WeakSet<Call>();
+  readonly keys: CellKeys;
+  readonly calls = new CallLine();
+  readonly sends: SendLine;
+  readonly stalls = new Stalls();
+  /** The `nameOf` each wake-up that has come. The lane has forgotten them, so the cell must move or delete them. */
+  readonly wakeUps = new Set<string>();
+  /** Undefined while the cell is not loaded. */
+  contents: Contents | undefined;
+  /** While it is set, it collects the `nameOf` each key of the cell that changes. */
+  changed: Set<string> | undefined;
+  readonly #lane: LaneAccess;
+  readonly #environment: ClientEnvironment;
+  /** Set during a load, with the changes that have arrived since it began. */
+  #loading: { readonly done: Promise<Contents>; readonly meanwhile: Change[] } | undefined;
   #ended: Ended[] = [];
-  #withdrawal: Withdrawal | undefined;
-  #commitMs = 0;
-  /** Commits take turns, so that neither a flood of errors nor a full backlog starves the other. */
-  #isExcessFirst = true;
 
-  constructor({ calls, sends, timers }: CellKeys) {
-    const named = (prefix: string): string => nameOf(Buffer.from(prefix));
-    this.#prefixes = { call: named(calls), send: named(sends), timer: named(timers) };
+  /** `hasUnread` says whether the store may have sends for the cell. */
+  constructor(lane: LaneAccess, keys: CellKeys, hasUnread: boolean) {
+    this.keys = keys;
+    this.#lane = lane;
+    this.#environment = lane.serving.connection.environment;
+    this.sends = new SendLine(nameOfText(keys.sends).length, hasUnread, (revision) => this.#arrival(revision));
   }
 
-  get size(): number {
-    return this.#calls.size + this.#excess.size;
+  get heapBytes(): number {
+    const bytes = (this.contents?.heapBytes ?? 0) + this.sends.heapBytes;
+    return this.contents === undefined && bytes === 0 ? 0 : CELL_BYTES + bytes;
   }
 
-  get isFull(): boolean {
-    return this.size - this.#sends.size >= BACKLOG_CALLS_MAX;
+  /** Whether the store has nothing for the cell to do that the lane would not find again. */
+  get isEmpty(): boolean {
+    return this.calls.size === 0 && this.sends.isEmpty && this.wakeUps.size === 0 && this.#loading === undefined;
   }
 
-  /** The calls that wait for a run, the oldest first. */
-  get calls(): ReadonlySet<Call> {
-    return this.#calls;
+  #arrival(revision: number): Arrival {
+    const hasWaitedForOwner = revision < this.#lane.resource.token;
+    const environment = this.#environment;
+    return { atMs: environment.nowMs(), revision, wallMs: hasWaitedForOwner ? -1 : wallMs(environment) };
   }
 
-  isExcess(call: Call): boolean {
-    return this.#excess.has(call);
+  onCall({ name, entry }: Change): void {
+    this.changed?.add(name);
+    const known = this.calls.stored(name);
+    if (known !== undefined) this.removeCall(known);
+    if (entry === undefined) return;
+    const [method, id] = splitName(textOfName(name).slice(this.keys.calls.length));
+    const arrival = this.#arrival(entry.createRevision);
+    this.calls.add(new Call({ source: { kind: 'call', name, entry }, method, id, arrival }));
   }
 
-  /** The stored call with the method and ID of `call`. A commit of a direct call ends that one too. */
-  storedLike({ name, send }: Call): Call | undefined {
-    return send === undefined ? this.#stored.get(this.#prefixes.call + nameOf(name)) : undefined;
+  onSend(change: Change): void {
+    this.changed?.add(change.name);
+    this.#end(this.sends.apply(change));
   }
 
-  add(call: Call): void {
-    if (call.send !== undefined) this.#sends.add(call);
-    const hasSpace = call.send !== undefined || this.#calls.size - this.#sends.size < BACKLOG_CALLS_MAX;
-    (hasSpace ? this.#calls : this.#excess).add(call);
+  onContents(change: Change): void {
+    this.changed?.add(change.name);
+    this.#loading?.meanwhile.push(change);
+    this.#end(this.contents?.apply(change));
+  }
+
+  addDirect(source: DirectSource, method: string, id: string): Call {
+    const call = new Call({ source, method, id, arrival: this.#arrival(this.#lane.watch.revision) });
+    this.calls.add(call);
+    return call;
   }
 
   /** Does nothing for a call that has already been removed. */
-  remove(call: Call, atMs: number, isAbandoned = false): void {
-    this.#sends.delete(call);
-    if (this.#calls.delete(call) || this.#excess.delete(call)) this.#ended.push({ call, atMs, isAbandoned });
+  removeCall(call: Call, isAbandoned = false): void {
+    if (this.calls.remove(call)) this.#end(call, isAbandoned);
   }
 
-  /** Follows the changes of the cell's keys that have arrived at `atMs`. */
-  apply(changes: readonly CacheChange[], atMs: number): void {
-    const arrived: Arrival[] = [];
-    for (const [name, kv] of new Map(changes.map(({ key, kv }) => [nameOf(key), kv]))) {
-      const kind = KINDS.find((one) => name.startsWith(this.#prefixes[one]) && name !== this.#prefixes[one]);
-      if (kind === undefined) continue;
-      const known = this.#stored.get(name);
-      if (known?.origin.kind === 'stored' && known.origin.createRevision === kv?.createRevision) {
-        known.json = kv.value;
-        continue;
-      }
-      this.#stored.delete(name);
-      this.schedule.delete(name);
-      if (known !== undefined) this.remove(known, atMs);
-      if (kv === undefined) continue;
-      const prefixBytes = this.#prefixes[kind].length;
-      if (kind === 'call') {
-        const origin = { kind: 'stored', createRevision: kv.createRevision } as const;
-        const call = new Call(kv.key.subarray(prefixBytes), kv.value, origin, atMs);
-        arrived.push({ name, call, revision: kv.createRevision });
-        continue;
-      }
-      const send = decodeSend(kind, kv, prefixBytes);
-      if (!this.schedule.take(name, send)) arrived.push({ name, call: callOf(send, atMs), revision: kv.modRevision });
-    }
-    // A read lists keys by name, not by age.
-    const orderOf = ({ call }: Arrival): number => call.send?.record.order ?? 0;
-    for (const { name, call } of arrived.sort((a, b) => a.revision - b.revision || orderOf(a) - orderOf(b)))
-      this.#addStored(name, call);
+  #end(call: Call | undefined, isAbandoned = false): void {
+    if (call !== undefined) this.#ended.push({ call, atMs: this.#environment.nowMs(), isAbandoned });
   }
 
-  /** Adds the sends and timers that are due at `wallMs`. */
-  addDue(wallMs: number, atMs: number): void {
-    for (const { name, send } of this.schedule.takeDue(wallMs)) this.#addStored(name, callOf(send, atMs));
+  /** Ends the calls whose commit has succeeded, but whose events the watch will no longer deliver. */
+  endAnswered(): void {
+    for (const call of this.calls.all) if (call.answer !== undefined) this.removeCall(call);
+    for (const call of [...this.sends.window.values(), ...(this.contents?.schedule.dueCalls ?? [])])
+      if (call.answer !== undefined) this.#end(call);
   }
 
-  /** Takes a send or a timer out of the line until `wallMs`. Only this owner knows of that. */
-  setAside(call: Call, wallMs: number): void {
-    const { send } = call;
-    if (send === undefined || !this.#calls.delete(call)) return;
-    this.#sends.delete(call);
-    const name = nameOf(send.kv.key);
-    this.#stored.delete(name);
-    this.schedule.add(name, send, wallMs);
-  }
-
-  #addStored(name: string, call: Call): void {
-    this.#stored.set(name, call);
-    this.add(call);
+  get hasEnded(): boolean {
+    return this.#ended.length > 0;
   }
 
   /** Returns the calls that have left since the last time. No commit may be in flight, because it may still answer them. */
   takeEnded(): Ended[] {
     const ended = this.#ended;
     this.#ended = [];
-    for (const { call, atMs, isAbandoned } of ended) {
-      const hadItsTurn = call.runs > 0 || this.#passedOver.has(call);
-      const isWithdrawn = isAbandoned || (call.answer === undefined && !call.isInDoubt);
-      if (!isWithdrawn || !hadItsTurn || call.send !== undefined) continue;
-      this.#withdrawal = { atMs, ageMs: atMs - call.arrivedMs, isRepeated: this.#isRecent(atMs) };
-    }
+    for (const one of ended) this.calls.onEnded(one);
     return ended;
   }
 
-  /** Records how long the methods and the request of a commit have taken. */
-  onCommit(durationMs: number): void {
-    this.#commitMs = Math.max(durationMs, this.#commitMs * COMMIT_MS_DECAY);
-    this.#isExcessFirst = !this.#isExcessFirst;
+  /** The stored call with the method and ID of `call`. A commit of a direct call ends that one too. */
+  storedLike({ kind, name }: Call): Call | undefined {
+    return kind === 'call' ? this.calls.stored(nameOfText(this.keys.calls + name)) : undefined;
   }
 
-  get #marginMs(): number {
-    return MARGIN_COMMITS * this.#commitMs + MARGIN_MS_MIN;
+  /** Whether the call has neither been withdrawn, nor replaced or ended. */
+  has(call: Call): boolean {
+    const { source } = call;
+    if (source.kind === 'direct' || source.kind === 'call')
+      return this.calls.calls.has(call) || this.calls.isExcess(call);
+    if (source.kind === 'send') return this.sends.window.get(source.name) === call;
+    return this.contents?.schedule.get(source.name) === source.entry;
   }
 
-  #isRecent(nowMs: number): boolean {
-    return this.#withdrawal !== undefined && nowMs - this.#withdrawal.atMs < RECOVERY_MS + this.#marginMs;
-  }
-
-  /** The calls for a commit that starts at `nowMs`. It yields at least one if any waits, and also those that arrive meanwhile. */
-  *inOrder(nowMs: number): Generator<Call> {
-    if (this.#isExcessFirst || this.#calls.size === 0) yield* this.#excess;
-    const withdrawal = this.#withdrawal;
-    const isOverloaded = withdrawal?.isRepeated === true && this.#isRecent(nowMs);
-    const endangered: Call[] = [];
-    let hasYielded = false;
-    for (const call of this.#calls) {
-      if (
-        isOverloaded &&
-        call.send === undefined &&
-        Math.abs(nowMs - call.arrivedMs - withdrawal.ageMs) < this.#marginMs
-      ) {
-        this.#passedOver.add(call);
-        endangered.push(call);
-      } else {
-        hasYielded = true;
-        yield call;
-      }
+  /** All who ask share one read. */
+  load(): Promise<Contents> {
+    invariant(this.contents === undefined, 'service: a cell is loaded twice');
+    if (this.#loading === undefined) {
+      const meanwhile: Change[] = [];
+      this.#loading = { done: this.#read(meanwhile), meanwhile };
     }
-    // The youngest have the most time left.
-    if (!hasYielded) yield* endangered.reverse().filter((call) => this.#calls.has(call));
+    return this.#loading.done;
+  }
+
+  async #read(meanwhile: readonly Change[]): Promise<Contents> {
+    const { serving, watch } = this.#lane;
+    try {
+      const [page, misplaced] = await Promise.all([
+        watch.readAll(this.keys.loaded),
+        serving.places.check(this.keys, watch.signal),
+      ]);
+      const contents = new Contents(this.keys, page, misplaced);
+      for (const change of meanwhile) contents.apply(change);
+      this.contents = contents;
+      return contents;
+    } finally {
+      this.#loading = undefined;
+    }
+  }
+
+  unload(): void {
+    this.contents = undefined;
+    this.sends.unload();
+  }
+
+  areSendsHeld(nowMs: number): boolean {
+    return nowMs < this.stalls.sendsHeldUntilMs || (this.contents?.schedule.retryBytes ?? 0) > RETRY_BYTES_MAX;
+  }
+
+  /** Whether a call, a send or a timer can run now, or a wake-up can be moved. */
+  hasWork(): boolean {
+    if (this.calls.size > 0) return true;
+    if (!this.sends.isEmpty && !this.areSendsHeld(this.#environment.nowMs())) return true;
+    const schedule = this.contents?.schedule;
+    if (this.wakeUps.size > 0 && schedule?.hasSetAside !== true) return true;
+    return schedule !== undefined && schedule.size > 0 && schedule.isDue(wallMs(this.#environment));
+  }
+
+  /** The time until a cell without work has some again, unless the lane will tell it. */
+  get restMs(): number | undefined {
+    const heldMs = this.stalls.sendsHeldUntilMs - this.#environment.nowMs();
+    const schedule = this.contents?.schedule;
+    const asideMs = schedule?.hasSetAside === true ? (schedule.nextMs ?? 0) - wallMs(this.#environment) : undefined;
+    const ms = Math.min(heldMs > 0 ? heldMs : Number.POSITIVE_INFINITY, asideMs ?? Number.POSITIVE_INFINITY);
+    return Number.isFinite(ms) ? Math.max(1, Math.ceil(ms)) : undefined;
+  }
+
+  /** What a commit that starts now may take. The cell must be loaded, and have a window of its sends unless they are held. */
+  *inOrder(): Generator<Call> {
+    const nowMs = this.#environment.nowMs();
+    const isOnlyCalls = this.calls.size > 0 && this.stalls.areCallsFirst(nowMs);
+    const hasSends = !isOnlyCalls && !this.areSendsHeld(nowMs);
+    const schedule = isOnlyCalls ? undefined : this.contents?.schedule;
+    const timeMs = wallMs(this.#environment);
+    const { revision } = this.#lane.watch;
+    const merged = inOrder({
+      calls: this.calls.size > 0 ? this.calls.inOrder(nowMs) : NOTHING,
+      sends: hasSends ? this.sends.window.values() : NOTHING,
+      due: schedule?.isDue(timeMs) === true ? schedule.dueAt(timeMs, nowMs) : NOTHING,
+      unreadAfter: () => (hasSends ? this.sends.unreadAfter : undefined),
+    });
+    for (const call of merged) {
+      // One that has arrived meanwhile may follow another whose line had already ended.
+      if (call.dueMs === undefined && call.arrival.revision > revision) return;
+      if (call.answer === undefined && this.has(call)) yield call;
+    }
   }
 }

@@ -1,14 +1,13 @@
 // The IDs of a cell whose commits have not been answered, and so may still be applied. Only a stored result stops them.
 
-import { nameOf } from '../../../base/bytes.js';
-import type { Call } from './call.js';
 import { RESULT_SECONDS } from '../stored/results.js';
+import type { Call } from './call.js';
 
 /** The lease of a commit's results ends within this time, and the commit cannot be applied without it. */
 const DOUBT_MS = 2 * RESULT_SECONDS * 1_000;
 
 export class Doubts {
-  /** By the `nameOf` the calls' names, the earliest first. */
+  /** By the calls' `METHOD/ID`, the earliest first. */
   readonly #untilMs = new Map<string, number>();
 
   add(calls: readonly Call[], nowMs: number): void {
@@ -16,13 +15,13 @@ export class Doubts {
       if (untilMs > nowMs) break;
       this.#untilMs.delete(name);
     }
-    for (const name of calls.map((call) => nameOf(call.name))) {
+    for (const { name } of calls) {
       this.#untilMs.delete(name);
       this.#untilMs.set(name, nowMs + DOUBT_MS);
     }
   }
 
   has({ name }: Call, nowMs: number): boolean {
-    return nowMs < (this.#untilMs.get(nameOf(name)) ?? Number.NEGATIVE_INFINITY);
+    return nowMs < (this.#untilMs.get(name) ?? Number.NEGATIVE_INFINITY);
   }
 }

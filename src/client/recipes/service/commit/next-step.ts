@@ -2,38 +2,34 @@
 
 import { WRITES_PER_TXN_MAX } from '../../../base/limits.js';
 
-/** A call fails after this many commits of its own. The first refusal may be due to its result's lease, or to waking a cell. */
+/** A call fails after this many commits of its own. The first refusal may be due to its result's lease. */
 export const CONFLICTS_MAX = 20;
 export const REFUSALS_MAX = 2;
-/** The first outage may have been one of the whole store, which has ended. */
-export const OUTAGES_MAX = 2;
 
 export type Outcome =
   /** The calls have taken effect. */
   | 'committed'
   /** Something that the calls have read has changed, or one of them was withdrawn. */
   | 'conflict'
-  /** The commit was not sent, because the part of one call has failed. That call has its error. */
-  | 'partFailed'
   /** The ownership has ended, which the worker is about to learn. */
   | 'guardFailed'
   /** The commit has failed for a reason that is no outage, and that one of the calls may have caused. */
   | 'refused'
   /** A full store or quota has refused a lone direct call, and no earlier commit of its ID can still take effect. */
   | 'directCallRefused'
-  /** A commit with a send or a timer uses keys outside the cell, and has met an outage that may be only theirs. */
+  /** A send or a timer has met an outage in its reads, or in a commit that uses keys outside the lane. */
   | 'otherKeysFailed'
   /** The failure of a lone send or timer cannot be stored, although the store is neither full nor unavailable. */
   | 'failureNotStored'
   /** The store is unavailable or has not responded, or not even errors can be stored. No call is the cause. */
   | 'storeFailed'
-  /** The worker has lost the cell. */
+  /** The worker has lost the lane. */
   | 'cancelled';
 
 export type Action =
   /** Give the calls their results, and wait until memory has the commit. */
   | 'answer'
-  /** Read the calls' results, and wait until memory has that revision. */
+  /** Read the compared keys and the calls' results, and wait until memory has the changes. */
   | 'catchUp'
   /** The same after a short pause. */
   | 'pauseAndCatchUp'
@@ -45,8 +41,8 @@ export type Action =
   | 'setAside'
   /** Report the error, and wait. */
   | 'backOff'
-  /** The same, and then `catchUp`, which shows whether the cell's own keys are available. */
-  | 'backOffAndCatchUp'
+  /** Report the error, and find out whether the cell's own keys are available. If they are, calls may pass the sends and timers. */
+  | 'stall'
   /** Leave the waiting calls to the next owner. */
   | 'stop';
 
@@ -62,11 +58,13 @@ export interface Pace {
 
 export const FULL_PACE: Pace = { callsMax: WRITES_PER_TXN_MAX, conflicts: 0, storeFailures: 0 };
 
+export type Charge = 'conflict' | 'refusal';
+
 export interface Step {
   readonly action: Action;
   readonly pace: Pace;
   /** Set if the commit had one call, and counts against it. That call fails at the limit for that kind. */
-  readonly charge?: 'conflict' | 'refusal' | 'outage';
+  readonly charge?: Charge;
 }
 
 /** `calls` is the number of calls in the commit. */
@@ -84,20 +82,13 @@ export function nextStep(pace: Pace, outcome: Outcome, calls: number): Step {
         pace: { ...halved, conflicts: pace.conflicts + 1 },
         ...(isAlone && { charge: 'conflict' }),
       };
-    case 'partFailed':
-      // Without halving, each next commit could take in a new call whose part fails.
-      return { action: 'retry', pace: halved };
     case 'refused':
       return { action: 'retry', pace: halved, ...(isAlone && { charge: 'refusal' }) };
     case 'directCallRefused':
       return { action: 'passOnRefusal', pace: halved };
     case 'otherKeysFailed':
       // A call would be withdrawn at its deadline, but a send would block the cell for the whole outage.
-      return {
-        action: 'backOffAndCatchUp',
-        pace: { ...halved, storeFailures: pace.storeFailures + 1 },
-        ...(isAlone && { charge: 'outage' }),
-      };
+      return { action: 'stall', pace: { ...pace, callsMax: 1, storeFailures: pace.storeFailures + 1 } };
     case 'failureNotStored':
       return { action: 'setAside', pace };
     case 'guardFailed':

@@ -11,15 +11,15 @@ export function outcomeOf(error: unknown, batch: Batch, lost: AbortSignal, mayPa
   const { calls } = batch;
   const { code, message } = error as RpcError;
   if (lost.aborted) return error === lost.reason || code === Code.canceled ? 'cancelled' : 'storeFailed';
-  // A part may have a guard of its own, and keys outside the cell may be refused with the same code. Their call is then found like
+  // A part may have a guard of its own, and keys outside the lane may be refused with the same code. Their call is then found like
   // any other that is refused.
   const isGuard = !batch.hasParts && message === clientErrors.guardFailed().message;
-  if (code === Code.failedPrecondition && (isGuard || batch.staysInCell)) return 'guardFailed';
+  if (code === Code.failedPrecondition && (isGuard || batch.staysInLane)) return 'guardFailed';
   const isFull = isQuotaFull(error) || errors.noSpace.is(error);
   if (isFull && mayPassOnRefusal()) return 'directCallRefused';
-  const hasSend = calls.some(({ send }) => send !== undefined);
-  if (isTransient(error)) return batch.needsOtherKeysForSend ? 'otherKeysFailed' : 'storeFailed';
-  if (calls.some(({ failure }) => failure === undefined)) return 'refused';
+  const hasSend = calls.some(({ kind }) => kind !== 'call');
+  if (isTransient(error)) return hasSend && !batch.staysInLane ? 'otherKeysFailed' : 'storeFailed';
+  if (calls.some(({ refusal }) => refusal === undefined)) return 'refused';
   if (isFull || !hasSend) return 'storeFailed';
   return calls.length === 1 ? 'failureNotStored' : 'refused';
 }

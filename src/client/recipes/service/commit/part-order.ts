@@ -5,13 +5,20 @@ import type { CompareInit, RequestOpInit } from '../../../../../proto/gen/rpc.js
 import { nameOf } from '../../../base/bytes.js';
 import type { Connection } from '../../../connection/connection.js';
 import { isAbsoluteKey, resolveGuard } from '../../../connection/guard.js';
+import type { OuterAttempt } from '../../../stm/internals.js';
+import type { StmPart } from '../../../stm/write-set.js';
 
 interface Access extends Pick<CompareInit, 'key' | 'rangeEnd'> {
   readonly isWrite: boolean;
 }
 
 /** What an operation may compare or write, in any branch of its nested transactions. */
-function* accessesOf({ requestPut, requestAdd, requestDeleteRange, requestTxn }: RequestOpInit): Generator<Access> {
+export function* accessesOf({
+  requestPut,
+  requestAdd,
+  requestDeleteRange,
+  requestTxn,
+}: RequestOpInit): Generator<Access> {
   for (const write of [requestPut, requestAdd, requestDeleteRange]) if (write) yield { ...write, isWrite: true };
   const { compare = [], success = [], failure = [] } = requestTxn ?? {};
   for (const one of compare) yield { ...resolveGuard(one), isWrite: false };
@@ -51,4 +58,23 @@ export function dependOnOrder(
     }
   }
   return false;
+}
+
+/** Whether the runs that have made `parts`, and the reads and writes that the attempt sees, need separate commits. */
+export function needSeparateCommits(
+  connection: Connection,
+  parts: readonly StmPart[],
+  { reads, writes }: OuterAttempt,
+): boolean {
+  // A guard that fails would also fail the other runs.
+  if (parts.some(({ guard }) => guard !== undefined)) return true;
+  const ranges = Array.from(reads.expected.values(), ({ key = Buffer.of(), rangeEnd }) => ({
+    from: nameOf(key),
+    to: rangeEnd === undefined ? `${nameOf(key)}\0` : nameOf(rangeEnd),
+  }));
+  const operations = parts.map((part) => part.op);
+  return dependOnOrder(connection, operations, {
+    hasRead: (name) => reads.has(name) || ranges.some(({ from, to }) => from <= name && name < to),
+    hasWritten: (name) => writes.visible(name) !== undefined,
+  });
 }

@@ -1,20 +1,18 @@
 // Reads that a service answers from its memory, without a request.
 
-import { internalsOf } from '../../../stm/internals.js';
+import type { OuterAttempt } from '../../../stm/internals.js';
 import type { Read } from '../../../stm/read-set.js';
-import type { StmAttempt } from '../../../stm/stm.js';
 
 /**
  * Reads a key, and takes `cached` for its stored state, which the commit verifies if `isCompared`. Such a read is not part
  * of the attempt's snapshot, so it is confirmed only by a commit that writes.
  */
 export function assume(
-  attempt: StmAttempt,
+  { reads, writes }: OuterAttempt,
   name: string,
   cached: Read | undefined,
   isCompared = true,
 ): Uint8Array | undefined {
-  const { reads, writes } = internalsOf(attempt);
   const written = writes.visible(name);
   if (written !== undefined) return written.value;
   if (reads.has(name)) return reads.get(name)?.value;
@@ -23,7 +21,7 @@ export function assume(
 }
 
 /** The `nameOf` each key whose put or deletion the attempt sees, in the order of their first writes. */
-export function writtenNames(attempt: StmAttempt): ReadonlySet<string> {
-  const { outer, latest } = internalsOf(attempt).writes;
+export function writtenNames({ writes }: OuterAttempt): ReadonlySet<string> {
+  const { outer, latest } = writes;
   return new Set([...(outer?.latest.keys() ?? []), ...latest.keys()]);
 }

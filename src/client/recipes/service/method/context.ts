@@ -1,7 +1,6 @@
-// The first argument of the methods of one commit: the collections of their cell, and their ways to other cells.
+// The first argument of a method: the collections of its cell, and its ways to other cells.
 
 import { check } from '../../../base/arguments.js';
-import { unlessAborted } from '../../../base/cancellation.js';
 import { AttemptCollection } from '../../../collection/attempt.js';
 import { Codec, type Schema } from '../../../collection/codec.js';
 import { asLibraryRead } from '../../../connection/direct-reads.js';
@@ -10,11 +9,12 @@ import type { StmAttempt } from '../../../stm/stm.js';
 import { resourceId } from '../../ownership/context.js';
 import type { CellValues } from '../definition.js';
 import type { Memory } from '../reads/memory.js';
-import { type Misplaced, NONE_MISPLACED, refusing } from './misplaced.js';
-import { type CellKeys, keysOf } from '../stored/results.js';
 import { CellView } from '../reads/view.js';
-import type { Run, RunOutput } from './outgoing.js';
+import { type CellKeys, keysOf } from '../stored/keys.js';
 import type { Serving } from '../worker/serving.js';
+import { type Misplaced, NONE_MISPLACED, refusing } from './misplaced.js';
+import { Outgoing } from './outgoing.js';
+import type { Run, RunningCell } from './run.js';
 import { CellCollection } from './state.js';
 
 /** The values of the method's own cell need no request, and count against its limits. */
@@ -40,97 +40,77 @@ function checkedValues(tx: StmAttempt, values: CellValues<unknown>, check: () =>
   };
 }
 
-export class MethodContexts {
-  readonly #serving: Serving;
-  readonly #memory: Memory;
-  readonly #token: number;
-  /** The checks of the other cells that methods have used. A timeout of a method may cancel one, so no later method may run. */
-  readonly #checks = new Map<string, Promise<Misplaced>>();
-  #misplaced = NONE_MISPLACED;
+/** The collections of a cell. `ofState` makes those of its `state`. */
+function collectionsOf(
+  { state, stored, connection }: Serving,
+  tx: StmAttempt,
+  keys: CellKeys,
+  misplaced: Misplaced,
+  ofState: (codec: Codec<unknown>) => object,
+  into: Record<string, unknown> = {},
+): Record<string, unknown> {
+  for (const [name, schema] of state) into[name] = ofState(new Codec(`${keys.state}${name}/`, schema, undefined, true));
+  for (const [name, schema] of stored)
+    into[name] = new AttemptCollection(tx, connection, new Codec(`${keys.stored}${name}/`, schema));
+  for (const [name, error] of misplaced) into[name] = refusing(error);
+  return into;
+}
 
-  constructor(serving: Serving, memory: Memory, token: number) {
-    this.#serving = serving;
-    this.#memory = memory;
-    this.#token = token;
-  }
+/** What a method gets. */
+export function contextOf(cell: RunningCell, run: Run): object {
+  const { lane, memory, misplaced } = cell;
+  const { tx } = run;
+  const { send, timers } = new Outgoing(cell, run);
+  const context = {
+    cell: memory.keys.cell,
+    token: lane.resource.token,
+    now: run.now,
+    tx,
+    get signal(): AbortSignal {
+      return run.signal;
+    },
+    send,
+    timers,
+    peek: (other: string) => internalsOf(tx).misuse.asRead(asLibraryRead(() => peek(cell, run, other))),
+    inCell: (other: string) => inCell(cell, run, other),
+  };
+  const ofState = (codec: Codec<unknown>): object => new CellCollection(tx, memory, codec, run.use);
+  // A collection of 0.5.0 may have the name of a tool, and hides it. Renaming it would rename its keys. [compat:data]
+  return collectionsOf(lane.serving, tx, memory.keys, misplaced, ofState, context);
+}
 
-  /** Call it before the first method. */
-  async checkPlaces(signal: AbortSignal): Promise<void> {
-    this.#misplaced = (await this.#serving.places.ofOwn(this.#memory, signal)) ?? NONE_MISPLACED;
-  }
+function keysFrom({ lane, memory }: RunningCell, cell: string): CellKeys {
+  check('cell', cell, resourceId);
+  return cell === memory.keys.cell ? memory.keys : keysOf(lane.serving.layout, cell);
+}
 
-  async #misplacedIn(keys: CellKeys, signal: AbortSignal): Promise<Misplaced> {
-    if (keys === this.#memory.keys) return this.#misplaced;
-    return this.#checks.getOrInsertComputed(keys.cell, () => this.#serving.places.ofOther(keys, signal));
+function inCell(own: RunningCell, run: Run, cell: string): object {
+  const { serving } = own.lane;
+  const { tx } = run;
+  const keys = keysFrom(own, cell);
+  if (keys === own.memory.keys) {
+    const ofState = (codec: Codec<unknown>): object => valuesOf(tx, new CellCollection(tx, own.memory, codec, run.use));
+    return collectionsOf(serving, tx, keys, own.misplaced, ofState);
   }
+  const ofState = (codec: Codec<unknown>): object => new AttemptCollection(tx, serving.connection, codec);
+  const all = collectionsOf(serving, tx, keys, NONE_MISPLACED, ofState);
+  for (const [name, values] of Object.entries(all))
+    all[name] = checkedValues(tx, values as CellValues<unknown>, async () => {
+      const error = (await run.misplacedIn(keys)).get(name);
+      if (error !== undefined) throw error;
+    });
+  return all;
+}
 
-  of({ tx, now }: Run, { send, timers }: RunOutput, signal: AbortSignal): object {
-    const { misuse } = internalsOf(tx);
-    return {
-      cell: this.#memory.keys.cell,
-      token: this.#token,
-      now,
-      tx,
-      signal,
-      send,
-      timers,
-      peek: (cell: string) => misuse.asRead(asLibraryRead(() => this.#peek(tx, cell, signal))),
-      inCell: (cell: string) => this.#inCell(tx, cell, signal),
-      // A collection of 0.5.0 may have the name of a tool, and hides it. Renaming it would rename its keys. [compat:data]
-      ...this.#all(tx, this.#memory.keys, this.#misplaced, (codec) => new CellCollection(tx, this.#memory, codec)),
-    };
-  }
-
-  #keysOf(cell: string): CellKeys {
-    check('cell', cell, resourceId);
-    const own = this.#memory.keys;
-    return cell === own.cell ? own : keysOf(this.#serving.layout, cell);
-  }
-
-  /** The collections of a cell. `ofState` makes those of its `state`. */
-  #all(
-    tx: StmAttempt,
-    keys: CellKeys,
-    misplaced: Misplaced,
-    ofState: (codec: Codec<unknown>) => object,
-  ): Record<string, object> {
-    const { state, stored, connection } = this.#serving;
-    const all: Record<string, object> = {};
-    for (const [name, schema] of state)
-      all[name] = ofState(new Codec(`${keys.state}${name}/`, schema, undefined, true));
-    for (const [name, schema] of stored)
-      all[name] = new AttemptCollection(tx, connection, new Codec(`${keys.stored}${name}/`, schema));
-    for (const [name, error] of misplaced) all[name] = refusing(error);
-    return all;
-  }
-
-  #inCell(tx: StmAttempt, cell: string, signal: AbortSignal): object {
-    const keys = this.#keysOf(cell);
-    if (keys === this.#memory.keys)
-      return this.#all(tx, keys, this.#misplaced, (codec) => valuesOf(tx, new CellCollection(tx, this.#memory, codec)));
-    const all = this.#all(
-      tx,
-      keys,
-      NONE_MISPLACED,
-      (codec) => new AttemptCollection(tx, this.#serving.connection, codec),
-    );
-    for (const [name, values] of Object.entries(all))
-      all[name] = checkedValues(tx, values as CellValues<unknown>, async () => {
-        const error = (await this.#misplacedIn(keys, signal)).get(name);
-        if (error !== undefined) throw error;
-      });
-    return all;
-  }
-
-  async #peek(tx: StmAttempt, cell: string, signal: AbortSignal): Promise<object> {
-    const { copies, state } = this.#serving;
-    const keys = this.#keysOf(cell);
-    const memory = keys === this.#memory.keys ? this.#memory : await unlessAborted(copies.recent(keys), signal);
-    const misplaced = await this.#misplacedIn(keys, signal);
-    const viewOf = ([name, schema]: [string, Schema]): [string, object] => {
-      const error = misplaced.get(name);
-      return [name, error ? refusing(error) : new CellView(memory, new Codec(`${keys.state}${name}/`, schema), tx)];
-    };
-    return Object.fromEntries(Array.from(state, viewOf));
-  }
+async function peek(own: RunningCell, run: Run, cell: string): Promise<object> {
+  const { serving } = own.lane;
+  const keys = keysFrom(own, cell);
+  const isOwn = keys === own.memory.keys;
+  const memory: Memory = isOwn ? own.memory : await run.awaitStore(serving.recent(keys));
+  const misplaced = isOwn ? own.misplaced : await run.misplacedIn(keys);
+  const viewOf = ([name, schema]: [string, Schema]): [string, object] => {
+    const error = misplaced.get(name);
+    return [name, error ? refusing(error) : new CellView(memory, new Codec(`${keys.state}${name}/`, schema), run.tx)];
+  };
+  return Object.fromEntries(Array.from(serving.state, viewOf));
 }

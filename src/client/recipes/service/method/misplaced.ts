@@ -7,7 +7,7 @@ import { prefixEnd } from '../../../base/bytes.js';
 import type { CallOptions } from '../../../connection/options.js';
 import { op } from '../../../kv/txn.js';
 import type { Definition } from '../definition.js';
-import type { CellKeys } from '../stored/results.js';
+import type { CellKeys } from '../stored/keys.js';
 
 export type Place = 'state' | 'stored';
 type Places = Pick<Definition, Place>;
@@ -16,7 +16,7 @@ type Places = Pick<Definition, Place>;
 export type Misplaced = ReadonlyMap<string, RpcError>;
 
 /** Resolves to whether a range has keys. */
-export type Probe = (cell: string, range: RequestOpInit, options: CallOptions) => Promise<boolean>;
+export type Probe = (keys: CellKeys, range: RequestOpInit, options: CallOptions) => Promise<boolean>;
 
 export const NONE_MISPLACED: Misplaced = new Map();
 
@@ -35,12 +35,12 @@ export async function findMisplaced(
     const prefix = `${keys[OTHER[place]]}${name}/`;
     // The key that equals the prefix marks a deletion, and is no value.
     const range = op.range(`${prefix}\0`, prefixEnd(prefix), { limit: 1, keysOnly: true });
-    if (await probe(keys.cell, range, options))
+    if (await probe(keys, range, options))
       found.set(name, serviceErrors.collectionMoved(name, keys.cell, place, OTHER[place]));
   };
   const checkAll = (place: Place): Promise<void>[] => Array.from(places[place].keys(), (name) => check(place, name));
   await Promise.all([...checkAll('state'), ...checkAll('stored')]);
-  return found;
+  return found.size === 0 ? NONE_MISPLACED : found;
 }
 
 /** Stands in for a collection, and throws at any use. */
@@ -58,29 +58,23 @@ export const refusing = (error: RpcError): object =>
 export class PlaceChecks {
   readonly #places: Places;
   readonly #probe: Probe;
-  /** The other cells in which methods have found nothing misplaced, the oldest first. */
+  /** The cells in which nothing was misplaced, the oldest first. */
   readonly #cells = new Set<string>();
-  /** Likewise the memories of the worker's own cells. Another version may have owned a cell since its last memory. */
-  readonly #memories = new WeakSet<object>();
 
   constructor(places: Places, probe: Probe) {
     this.#places = places;
     this.#probe = probe;
   }
 
-  /** Returns undefined if the cell is known to have none. */
-  ofOwn(memory: { readonly keys: CellKeys }, signal: AbortSignal): Promise<Misplaced> | undefined {
-    if (this.#memories.has(memory)) return undefined;
-    return findMisplaced(this.#places, memory.keys, this.#probe, { signal }).then((found) => {
-      if (found.size === 0) this.#memories.add(memory);
-      return found;
-    });
+  isKnownAsRight({ cell }: CellKeys): boolean {
+    return this.#cells.has(cell);
   }
 
-  async ofOther(keys: CellKeys, signal: AbortSignal): Promise<Misplaced> {
-    if (this.#cells.has(keys.cell)) return NONE_MISPLACED;
+  /** Also for each load of a cell, because another version may have owned it since the last one. */
+  async check(keys: CellKeys, signal: AbortSignal): Promise<Misplaced> {
     const found = await findMisplaced(this.#places, keys, this.#probe, { signal });
     if (found.size === 0) this.#cells.add(keys.cell);
+    else this.#cells.delete(keys.cell);
     if (this.#cells.size > CELLS_REMEMBERED_MAX) this.#cells.delete(this.#cells.values().next().value as string);
     return found;
   }

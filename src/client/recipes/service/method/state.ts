@@ -2,16 +2,16 @@
 
 import { serviceErrors } from '../../../../errors/service.js';
 import { refuseOptions, trailingOptions } from '../../../base/arguments.js';
-import { nameOf, prefixEnd } from '../../../base/bytes.js';
+import { keyOfName, nameOfText, prefixEnd } from '../../../base/bytes.js';
 import { PendingPuts } from '../../../collection/attempt-puts.js';
 import { type Codec, onErrorOf, type ReplaceOptions, replaceOptions, valuesOf } from '../../../collection/codec.js';
 import { type Decoded, type InvalidValueError, unwrap } from '../../../collection/decoded.js';
 import { when } from '../../../kv/txn.js';
-import { internalsOf } from '../../../stm/internals.js';
-import { assume, writtenNames } from './cached-reads.js';
+import { type AttemptInternals, internalsOf } from '../../../stm/internals.js';
 import type { StmAttempt } from '../../../stm/stm.js';
 import type { Memory, Table } from '../reads/memory.js';
-import { type StateUse, stateUseOf } from './state-use.js';
+import { assume, writtenNames } from './cached-reads.js';
+import type { StateUse } from './state-use.js';
 
 const STATE_VALUES_MAX = 10_000;
 const STATE_MIB_MAX = 16;
@@ -28,6 +28,7 @@ const COMPARED_PASSES_MAX = 32;
  */
 export class CellCollection<T, Input = T> {
   readonly #attempt: StmAttempt;
+  readonly #internals: AttemptInternals;
   readonly #memory: Memory;
   readonly #codec: Codec<T>;
   readonly #prefix: string;
@@ -35,34 +36,34 @@ export class CellCollection<T, Input = T> {
   readonly #use: StateUse;
 
   /** @internal */
-  constructor(attempt: StmAttempt, memory: Memory, codec: Codec<T>) {
+  constructor(attempt: StmAttempt, memory: Memory, codec: Codec<T>, use: StateUse) {
     this.#attempt = attempt;
+    this.#internals = internalsOf(attempt);
     this.#memory = memory;
     this.#codec = codec;
-    this.#prefix = nameOf(Buffer.from(codec.prefix));
+    this.#prefix = nameOfText(codec.prefix);
     this.#table = memory.table(this.#prefix);
-    this.#use = stateUseOf(attempt);
+    this.#use = use;
   }
 
   #nameOf(id: string): string {
-    return nameOf(Buffer.from(this.#codec.keyOf(id)));
+    return nameOfText(this.#codec.keyOf(id));
   }
 
   #read(name: string): Uint8Array | undefined {
-    const { reads, writes } = internalsOf(this.#attempt);
+    const { reads, writes } = this.#internals;
     const isNew = !reads.has(name) && writes.visible(name) === undefined;
     const isCompared = this.#use.comparedLookups < COMPARED_LOOKUPS_MAX;
     if (isNew && isCompared) this.#use.comparedLookups++;
     else if (isNew) this.#compareAll();
-    return assume(this.#attempt, name, this.#table.get(name), isCompared);
+    return assume(this.#internals, name, this.#table.get(name), isCompared);
   }
 
   /** A put keeps the lease of its key. The commit finds it out by itself only for a key that it compares singly. */
-  #leaseOptionsOf(name: string): { lease?: bigint; keepLease?: boolean } {
-    const { reads, writes } = internalsOf(this.#attempt);
-    if (reads.has(name) || writes.visible(name) !== undefined) return {};
-    const lease = this.#table.get(name)?.lease ?? 0n;
-    return lease === 0n ? { keepLease: false } : { lease };
+  #leaseOf(name: string): bigint | undefined {
+    const { reads, writes } = this.#internals;
+    if (reads.has(name) || writes.visible(name) !== undefined) return writes.latest.get(name)?.lease;
+    return this.#table.get(name)?.lease ?? 0n;
   }
 
   /**
@@ -71,13 +72,13 @@ export class CellCollection<T, Input = T> {
    */
   #resize(name: string, old: Uint8Array | undefined, next: Uint8Array | undefined): void {
     const bytesOf = (value: Uint8Array | undefined): number => (value === undefined ? 0 : name.length + value.length);
-    const before = this.#use.sizeOf(this.#memory);
+    const before = this.#use.size;
     const values = before.values + Number(next !== undefined) - Number(old !== undefined);
     const bytes = before.bytes + bytesOf(next) - bytesOf(old);
-    const initial = this.#use.initialSizeOf(this.#memory);
+    const initial = this.#use.initialSize;
     if (values > Math.max(initial.values, STATE_VALUES_MAX) || bytes > Math.max(initial.bytes, STATE_MIB_MAX * 2 ** 20))
       throw serviceErrors.cellTooLarge(this.#memory.keys.cell, STATE_VALUES_MAX, STATE_MIB_MAX);
-    this.#use.setSize(this.#memory, { values, bytes });
+    this.#use.size = { values, bytes };
   }
 
   /** The value whose unknown fields a put keeps. An earlier put through `inCell` gets them only at the commit. */
@@ -90,14 +91,14 @@ export class CellCollection<T, Input = T> {
   /** Throws InvalidValueError if the stored value does not fit. */
   get(id: string): T | undefined {
     const name = this.#nameOf(id);
-    internalsOf(this.#attempt).misuse.onRead(name);
+    this.#internals.misuse.onRead(name);
     const bytes = this.#read(name);
     return bytes && unwrap(this.#codec.decodeNow(id, bytes));
   }
 
   has(id: string): boolean {
     const name = this.#nameOf(id);
-    internalsOf(this.#attempt).misuse.onRead(name);
+    this.#internals.misuse.onRead(name);
     return this.#read(name) !== undefined;
   }
 
@@ -112,7 +113,7 @@ export class CellCollection<T, Input = T> {
     const old = this.#read(name);
     const bytes = this.#codec.encodeNow(id, value, replace === true ? undefined : this.#replaced(name, old));
     this.#resize(name, old, bytes);
-    this.#attempt.put(this.#codec.keyOf(id), bytes, this.#leaseOptionsOf(name));
+    this.#internals.write(name, { key: keyOfName(name), value: bytes, lease: this.#leaseOf(name) });
   }
 
   /** Returns whether the value existed. */
@@ -121,7 +122,7 @@ export class CellCollection<T, Input = T> {
     const old = this.#read(name);
     if (old === undefined) {
       // Another task may have deleted the value since this one read it.
-      internalsOf(this.#attempt).misuse.onWrite(name);
+      this.#internals.misuse.onWrite(name);
       return false;
     }
     this.#resize(name, old, undefined);
@@ -154,14 +155,14 @@ export class CellCollection<T, Input = T> {
 
   *#decoded(): Generator<[string, Decoded<T>]> {
     for (const [name, bytes] of this.#all()) {
-      const id = this.#codec.idOf(Buffer.from(name, 'latin1'));
-      internalsOf(this.#attempt).misuse.onPass(name);
+      const id = this.#codec.idOf(keyOfName(name));
+      this.#internals.misuse.onPass(name);
       yield [id, this.#codec.decodeNow(id, bytes)];
     }
   }
 
   *#all(): Generator<[string, Uint8Array]> {
-    const attempt = this.#attempt;
+    const attempt = this.#internals;
     for (const [name, kv] of this.#table) {
       const isCompared = this.#use.passedKeys < COMPARED_PASSES_MAX;
       if (!isCompared) this.#compareAll();
@@ -180,7 +181,7 @@ export class CellCollection<T, Input = T> {
 
   #compareAll(): void {
     const { prefix } = this.#codec;
-    internalsOf(this.#attempt).reads.expect(prefix, () =>
+    this.#internals.reads.expect(prefix, () =>
       when.all(when.modRevision(prefix, '<', this.#memory.revision + 1), prefixEnd(prefix)),
     );
   }

@@ -1,12 +1,11 @@
-// The committed state, the waiting calls and the timers of one cell, as of one revision.
+// The committed state of one cell, as of one revision.
 
-import type { KeyValue } from '../../../../../proto/gen/kv.js';
-import { nameOf } from '../../../base/bytes.js';
-import type { CacheChange } from '../../../watch/near-cache.js';
-import type { CellKeys } from '../stored/results.js';
+import { nameOfText } from '../../../base/bytes.js';
+import { type Change, type Entry, heapBytesOf, storedBytesOf } from '../stored/entry.js';
+import type { CellKeys } from '../stored/keys.js';
 
-/** Keys by their `nameOf`, the oldest first. */
-export type Table = ReadonlyMap<string, KeyValue>;
+/** The values of one collection by the `nameOf` their keys, the oldest first. */
+export type Table = ReadonlyMap<string, Entry>;
 
 const EMPTY: Table = new Map();
 
@@ -17,70 +16,75 @@ export class Memory {
    * of etcd overtake events.
    */
   revision: number;
-  /** The size of the state, without the calls and timers. */
   values = 0;
   bytes = 0;
-  readonly #calls: string;
-  readonly #timers: string;
+  /** The `nameOf` the prefix of the state. */
   readonly #state: string;
-  /** The calls, the timers and each collection, by the `nameOf` their prefix. */
-  readonly #tables = new Map<string, Map<string, KeyValue>>();
+  /** Each collection, by the `nameOf` its prefix. */
+  #tables = new Map<string, Map<string, Entry>>();
+  /** The prefixes of the tables that it still shares with an earlier memory. */
+  #shared: Set<string> | undefined;
+  #readers = 0;
 
-  constructor(keys: CellKeys, kvs: Iterable<KeyValue>, revision: number) {
+  private constructor(keys: CellKeys, revision: number) {
     this.keys = keys;
     this.revision = revision;
-    this.#calls = nameOf(Buffer.from(keys.calls));
-    this.#timers = nameOf(Buffer.from(keys.timers));
-    this.#state = nameOf(Buffer.from(keys.state));
-    this.apply(
-      Array.from(kvs, (kv) => ({ key: kv.key, kv })),
-      revision,
-    );
+    this.#state = nameOfText(keys.state);
   }
 
-  get calls(): Table {
-    return this.table(this.#calls);
+  /** `found` is what a read at `revision` has returned. Keys that are not part of the state are ignored. */
+  static of(keys: CellKeys, found: readonly Change[], revision: number): Memory {
+    const memory = new Memory(keys, revision);
+    // A read lists keys by name, not by age.
+    for (const change of found.toSorted(byAge)) memory.with(change);
+    return memory;
   }
 
-  get timers(): Table {
-    return this.table(this.#timers);
-  }
-
-  /** Returns a memory that no later change of this one affects. */
-  clone(): Memory {
-    return new Memory(
-      this.keys,
-      [...this.#tables.values()].flatMap((table) => [...table.values()]),
-      this.revision,
-    );
+  get heapBytes(): number {
+    return heapBytesOf(this.values, this.bytes);
   }
 
   table(prefix: string): Table {
     return this.#tables.get(prefix) ?? EMPTY;
   }
 
-  /** `revision` is that of the cache, which a restore sets back. */
-  apply(changes: readonly CacheChange[], revision: number): void {
-    const newest = changes.reduce((highest, { kv }) => Math.max(highest, kv?.modRevision ?? 0), this.revision);
-    this.revision = Math.min(newest, revision);
-    const latest = new Map(changes.map(({ key, kv }) => [nameOf(key), kv]));
-    // A read lists keys by name, not by age.
-    const byAge = [...latest].sort(([, a], [, b]) => (a?.createRevision ?? 0) - (b?.createRevision ?? 0));
-    for (const [name, kv] of byAge) {
-      const isState = name.startsWith(this.#state);
-      const prefix = isState
-        ? name.slice(0, name.indexOf('/', this.#state.length) + 1)
-        : [this.#calls, this.#timers].find((one) => name.startsWith(one));
-      if (prefix === undefined || name === prefix) continue;
-      const table = this.#tables.getOrInsertComputed(prefix, () => new Map<string, KeyValue>());
-      const old = table.get(name);
-      if (old?.createRevision !== kv?.createRevision) table.delete(name);
-      if (kv !== undefined) table.set(name, kv);
-      if (!isState) continue;
-      this.values += Number(kv !== undefined) - Number(old !== undefined);
-      this.bytes += sizeOf(kv) - sizeOf(old);
+  /** This memory does not change until `action` has ended. */
+  async unchanged<T>(action: () => T | Promise<T>): Promise<T> {
+    this.#readers++;
+    try {
+      return await action();
+    } finally {
+      this.#readers--;
     }
+  }
+
+  /** Returns the memory with the change. That is this one, unless it must stay unchanged. */
+  with(change: Change): Memory {
+    const { name, entry, revision } = change;
+    if (!name.startsWith(this.#state)) return this;
+    if (this.#readers > 0) return this.#fork().with(change);
+    this.revision = Math.max(this.revision, revision);
+    const prefix = name.slice(0, name.indexOf('/', this.#state.length) + 1);
+    // The key that equals the prefix marks a deletion, and is no value.
+    if (prefix === '' || name === prefix) return this;
+    if (this.#shared?.delete(prefix) === true) this.#tables.set(prefix, new Map(this.#tables.get(prefix)));
+    const table = this.#tables.getOrInsertComputed(prefix, () => new Map<string, Entry>());
+    const old = table.get(name);
+    if (old?.createRevision !== entry?.createRevision) table.delete(name);
+    if (entry !== undefined) table.set(name, entry);
+    this.values += Number(entry !== undefined) - Number(old !== undefined);
+    this.bytes += storedBytesOf(name, entry) - storedBytesOf(name, old);
+    return this;
+  }
+
+  #fork(): Memory {
+    const fork = new Memory(this.keys, this.revision);
+    fork.values = this.values;
+    fork.bytes = this.bytes;
+    fork.#tables = new Map(this.#tables);
+    fork.#shared = new Set(this.#tables.keys());
+    return fork;
   }
 }
 
-const sizeOf = (kv: KeyValue | undefined): number => (kv === undefined ? 0 : kv.key.length + kv.value.length);
+export const byAge = (a: Change, b: Change): number => (a.entry?.createRevision ?? 0) - (b.entry?.createRevision ?? 0);

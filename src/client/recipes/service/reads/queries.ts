@@ -5,12 +5,11 @@
 // notification, which can overtake events in some releases of etcd. There, each query reads the whole state.
 
 import type { KeyValue } from '../../../../../proto/gen/kv.js';
-import { KVService, type RangeResponse, type RequestOpInit } from '../../../../../proto/gen/rpc.js';
+import type { RequestOpInit } from '../../../../../proto/gen/rpc.js';
 import { checkOptions } from '../../../base/arguments.js';
 import { prefixRange } from '../../../base/bytes.js';
 import { waitForShared } from '../../../base/cancellation.js';
 import { wallMs } from '../../../base/environment.js';
-import { WRITES_PER_TXN_MAX } from '../../../base/limits.js';
 import { sharingTimeout } from '../../../base/serial.js';
 import { Codec } from '../../../collection/codec.js';
 import { unwrap } from '../../../collection/decoded.js';
@@ -21,14 +20,17 @@ import { PendingReads } from '../../../stm/pending-reads.js';
 import { SingleWriter } from '../../../stm/writes-beside.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { isKnownAsHexkeep } from '../../shared/server-kind.js';
-import { CellBatcher } from '../stored/lane-batcher.js';
-import type { Definition } from '../definition.js';
-import { Memory } from './memory.js';
-import { withoutDirectWrites } from '../method/scope.js';
-import { findMisplaced, type Misplaced, type Probe, refusing } from '../method/misplaced.js';
-import { type CellKeys, decodeResult, encodeValue } from '../stored/results.js';
 import { serviceCallOptions } from '../caller/request.js';
+import type { Definition } from '../definition.js';
+import { findMisplaced, type Misplaced, type Probe, refusing } from '../method/misplaced.js';
+import { withoutDirectWrites } from '../method/scope.js';
+import type { UpgradeGate } from '../migration/upgrade.js';
+import { changeOf } from '../stored/entry.js';
+import type { CellKeys } from '../stored/keys.js';
+import type { LaneReads } from '../stored/lane-batcher.js';
+import { decodeResult, encodeValue } from '../stored/results.js';
 import type { Copies } from './copies.js';
+import { Memory } from './memory.js';
 import { CellView } from './view.js';
 
 /** A state with more keys or bytes is large. */
@@ -41,11 +43,6 @@ const NOT_AWAITED = 'the query returned before its reads had finished: is an awa
 
 const { id: _id, ...queryOptions } = serviceCallOptions;
 
-interface Read {
-  readonly range: Pick<RangeResponse, 'kvs' | 'more'>;
-  readonly revision: number;
-}
-
 function firstKeysOf(prefix: string): RequestOpInit {
   const { key, rangeEnd } = prefixRange(prefix);
   return { requestRange: { key, rangeEnd, limit: SMALL_KEYS_MAX } };
@@ -53,25 +50,22 @@ function firstKeysOf(prefix: string): RequestOpInit {
 
 const bytesOf = (kvs: readonly KeyValue[]): number => kvs.reduce((sum, { value }) => sum + value.length, 0);
 
-export class Queries {
-  readonly #access: GroupAccess;
-  readonly #copies: Copies;
-  readonly #reads: CellBatcher<RequestOpInit, Read>;
+type Access = GroupAccess & { readonly upgrade: UpgradeGate };
 
-  constructor(access: GroupAccess, copies: Copies) {
+export class Queries {
+  readonly #access: Access;
+  readonly #copies: Copies;
+  readonly #reads: LaneReads;
+
+  constructor(access: Access, copies: Copies, reads: LaneReads) {
     this.#access = access;
     this.#copies = copies;
-    const read = async (ranges: readonly RequestOpInit[], options: CallOptions): Promise<Read[]> => {
-      const { responses, header } = await access.connection.unary(KVService.txn, { success: ranges }, 'read', options);
-      const revision = header?.revision ?? 0;
-      return responses.map(({ responseRange }) => ({ range: responseRange as RangeResponse, revision }));
-    };
-    this.#reads = new CellBatcher(access, read, WRITES_PER_TXN_MAX);
+    this.#reads = reads;
   }
 
   /** It shares a request with the reads of the same tick. */
-  readonly probe: Probe = async (cell, range, options) =>
-    (await this.#reads.add(cell, range, options)).range.kvs.length > 0;
+  readonly probe: Probe = async ({ lane }, range, options) =>
+    (await this.#reads.add(lane, range, options)).range.kvs.length > 0;
 
   /** Calls `query` with the context of the cell, and settles as it does. */
   async run(
@@ -83,6 +77,7 @@ export class Queries {
     checkOptions(options, queryOptions);
     const { environment } = this.#access.connection;
     const remaining = sharingTimeout(environment, { timeoutMs: CALL_TIMEOUT_MS_DEFAULT, ...options });
+    await this.#access.upgrade.pass(remaining());
     const checking = findMisplaced(definition, keys, this.probe, remaining());
     // It is not awaited if the read of the state fails.
     checking.catch(() => {});
@@ -114,21 +109,19 @@ export class Queries {
     const { cell } = keys;
     const isCopied = this.#copies.has(cell) && isKnownAsHexkeep(connection);
     const read = isCopied ? op.get(keys.state) : firstKeysOf(keys.state);
-    const { range, revision } = await this.#reads.add(cell, read, remaining());
+    const { range, revision } = await this.#reads.add(keys.lane, read, remaining());
     const isSmall = !isCopied && !range.more && bytesOf(range.kvs) <= SMALL_BYTES_MAX;
     const mayCopy = !isSmall && isKnownAsHexkeep(connection);
     if (!mayCopy) {
       const whole = isCopied || range.more ? await kv.prefix(keys.state, { ...remaining(), revision }) : range;
-      return await ask(new Memory(keys, whole.kvs, revision), revision);
+      return await ask(Memory.of(keys, whole.kvs.map(changeOf), revision), revision);
     }
-    const copy = await waitForShared(
-      environment,
-      this.#copies.open(keys),
-      remaining(),
-      'the state was not loaded in time',
-    );
-    await copy.cache.caughtUp(revision, remaining());
-    return await copy.read(ask);
+    return await this.#copies.use(keys, async (loading) => {
+      const copy = await waitForShared(environment, loading, remaining(), 'the state was not loaded in time');
+      await copy.cache.caughtUp(revision, remaining());
+      const { memory, cache } = copy;
+      return await memory.unchanged(() => ask(memory, cache.revision));
+    });
   }
 
   #contextOf(

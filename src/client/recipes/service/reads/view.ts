@@ -1,13 +1,13 @@
 // A collection of a cell's state that is only read: by a query, or by a method that peeks.
 
 import { refuseOptions } from '../../../base/arguments.js';
-import { nameOf } from '../../../base/bytes.js';
+import { keyOfName, nameOfText } from '../../../base/bytes.js';
 import { type Codec, onErrorOf, valuesOf } from '../../../collection/codec.js';
 import { type Decoded, type InvalidValueError, unwrap } from '../../../collection/decoded.js';
 import { internalsOf } from '../../../stm/internals.js';
 import type { MisuseDetector } from '../../../stm/misuse.js';
-import { assume, writtenNames } from '../method/cached-reads.js';
 import type { StmAttempt } from '../../../stm/stm.js';
+import { assume, writtenNames } from '../method/cached-reads.js';
 import type { Memory } from './memory.js';
 
 /** The reading half of `CellCollection`. It sends no request, and no commit depends on what it returns. */
@@ -22,17 +22,17 @@ export class CellView<T> {
   constructor(memory: Memory, codec: Codec<T>, attempt?: StmAttempt) {
     this.#memory = memory;
     this.#codec = codec;
-    this.#prefix = nameOf(Buffer.from(codec.prefix));
+    this.#prefix = nameOfText(codec.prefix);
     this.#attempt = attempt;
   }
 
   #read(name: string): Uint8Array | undefined {
     const kv = this.#memory.table(this.#prefix).get(name);
-    return this.#attempt === undefined ? kv?.value : assume(this.#attempt, name, kv, false);
+    return this.#attempt === undefined ? kv?.value : assume(internalsOf(this.#attempt), name, kv, false);
   }
 
   #bytesOf(id: string): Uint8Array | undefined {
-    const name = nameOf(Buffer.from(this.#codec.keyOf(id)));
+    const name = nameOfText(this.#codec.keyOf(id));
     this.#misuse?.onRead(name);
     return this.#read(name);
   }
@@ -70,7 +70,7 @@ export class CellView<T> {
 
   *#decoded(): Generator<[string, Decoded<T>]> {
     for (const [name, bytes] of this.#all()) {
-      const id = this.#codec.idOf(Buffer.from(name, 'latin1'));
+      const id = this.#codec.idOf(keyOfName(name));
       this.#misuse?.onPass(name);
       yield [id, this.#codec.decodeNow(id, bytes)];
     }
@@ -79,7 +79,7 @@ export class CellView<T> {
   *#all(): Generator<[string, Uint8Array]> {
     // The copy may change while a method awaits something, and the iteration must end all the same.
     const names = new Set(this.#memory.table(this.#prefix).keys());
-    for (const name of this.#attempt === undefined ? [] : writtenNames(this.#attempt))
+    for (const name of this.#attempt === undefined ? [] : writtenNames(internalsOf(this.#attempt)))
       if (name.startsWith(this.#prefix) && name !== this.#prefix) names.add(name);
     for (const name of names) {
       const bytes = this.#read(name);

@@ -75,6 +75,9 @@ const DUE_DIGITS = 16;
 
 /** A generated ID is `re.TAG.UNIQUE`. The calls of one process share the tag, and with it one watch of each lane's replies. */
 const GENERATED_ID = /^(re\.[0-9a-z]{8}\.)[0-9a-z-]+$/;
+export const TAG_CHARS = 8;
+
+export const generatedId = (tag: string, unique: string): string => `re.${tag}.${unique}`;
 
 /** The keys and prefixes of one cell. A cell in memory keeps this object, so it builds them only when they are used. */
 export class CellKeys {

@@ -1,43 +1,56 @@
-// Lets the cells of a group share requests, as long as each request stays in one partition. One that spans partitions would delay
+// Lets the lanes of a group share requests, as long as each request stays in one partition. One that spans partitions would delay
 // their other writes, and would fail for all its cells while one of those partitions is unavailable.
 
-import type { TxnRequestInit, TxnResponse } from '../../../../../proto/gen/rpc.js';
-import { NESTED_PER_TXN_MAX } from '../../../base/limits.js';
+import { KVService, type RangeResponse, type RequestOpInit } from '../../../../../proto/gen/rpc.js';
+import { WRITES_PER_TXN_MAX } from '../../../base/limits.js';
+import type { Connection } from '../../../connection/connection.js';
 import { rootOf, storedKey } from '../../../connection/namespace.js';
 import type { CallOptions } from '../../../connection/options.js';
-import type { GroupAccess } from '../../ownership/context.js';
 import { Batcher, RULES_DEFAULT, type Send } from '../../shared/batcher.js';
-import { commitTogether } from '../../shared/commits.js';
+import type { LaneKeys } from './keys.js';
 
-type Access = Pick<GroupAccess, 'connection' | 'layout'>;
+interface Access {
+  readonly connection: Connection;
+}
 
-export class CellBatcher<Item, Result> {
-  readonly #access: Access;
+export class LaneBatcher<Item, Result> {
+  readonly #connection: Connection;
   readonly #batcher: Batcher<Item, Result>;
+  /** The stored prefix of each lane, by the one in the connection's namespace. */
+  readonly #prefixes = new Map<string, Uint8Array>();
 
-  constructor(access: Access, send: Send<Item, Result>, callsMax: number) {
-    this.#access = access;
-    this.#batcher = new Batcher(access.connection.environment, send, { ...RULES_DEFAULT, callsMax });
+  constructor({ connection }: Access, send: Send<Item, Result>, callsMax: number) {
+    this.#connection = connection;
+    this.#batcher = new Batcher(connection.environment, send, { ...RULES_DEFAULT, callsMax });
+  }
+
+  /** The partition of a lane. While that is unknown, it is the lane itself. */
+  placeOf({ prefix }: Pick<LaneKeys, 'prefix'>): number | string {
+    const stored = this.#prefixes.getOrInsertComputed(prefix, () =>
+      Uint8Array.from(storedKey(this.#connection, prefix)),
+    );
+    return rootOf(this.#connection).partitionOfPrefix?.(stored) ?? prefix;
   }
 
   /** Only the items of one `kind` share a request. */
-  add(cell: string, item: Item, options: CallOptions, kind = ''): Promise<Result> {
-    const { connection, layout } = this.#access;
-    const partition = rootOf(connection).partitionOfPrefix?.(storedKey(connection, layout.prefix(cell)));
-    return this.#batcher.add(
-      item,
-      options,
-      partition === undefined ? `${kind}/cell ${cell}/` : `${kind}/${partition}/`,
-    );
+  add(lane: LaneKeys, item: Item, options: CallOptions, kind = ''): Promise<Result> {
+    return this.#batcher.add(item, options, `${kind} ${this.placeOf(lane)}/`);
   }
 }
 
-/** For transactions that each use only keys of their own cell. No comparison sees a write of the same request. */
-export type CellCommits = CellBatcher<TxnRequestInit, TxnResponse>;
+export interface LaneRead {
+  readonly range: Pick<RangeResponse, 'kvs' | 'more'>;
+  readonly revision: number;
+}
 
-export const cellCommits = (access: Access): CellCommits =>
-  new CellBatcher(
-    access,
-    (requests, options) => commitTogether(access.connection, requests, options),
-    NESTED_PER_TXN_MAX,
-  );
+/** For ranges that lie within one lane each. */
+export type LaneReads = LaneBatcher<RequestOpInit, LaneRead>;
+
+export function laneReads(access: Access): LaneReads {
+  const read = async (ranges: readonly RequestOpInit[], options: CallOptions): Promise<LaneRead[]> => {
+    const { responses, header } = await access.connection.unary(KVService.txn, { success: ranges }, 'read', options);
+    const revision = header?.revision ?? 0;
+    return responses.map(({ responseRange }) => ({ range: responseRange as RangeResponse, revision }));
+  };
+  return new LaneBatcher(access, read, WRITES_PER_TXN_MAX);
+}

@@ -33,13 +33,13 @@ export function bugReporter(report: ((error: unknown) => void) | undefined): Bug
 /** It also warns in a worker with `onError`, which cannot tell the last attempt from the others. */
 export function deadLetterWarner({ connection, layout }: GroupAccess): (call: Call, cell: string) => void {
   const warnedMs = new Map<string, number>();
-  return ({ method, send, answer }, cell) => {
+  return ({ method, kind, answer }, cell) => {
     const nowMs = connection.environment.nowMs();
     for (const [name, atMs] of warnedMs) if (nowMs - atMs >= DEAD_LETTER_WARNING_MS) warnedMs.delete(name);
     if (warnedMs.has(method)) return;
     warnedMs.set(method, nowMs);
     process.emitWarning(
-      `a ${send?.kind} of the method ${JSON.stringify(method)} has become a dead letter in the cell ${JSON.stringify(cell)} of ${JSON.stringify(layout.name)}: see "kvctl service dead"`,
+      `a ${kind} of the method ${JSON.stringify(method)} has become a dead letter in the cell ${JSON.stringify(cell)} of ${JSON.stringify(layout.name)}: see "kvctl service dead"`,
       { code: 'HEXKEEP_DEAD_LETTER', detail: messageOf(answer?.error) },
     );
   };

@@ -1,4 +1,4 @@
-// Counts how the calls of one worker end, and publishes the cells that have recent failures, long waits or dead letters.
+// Counts how the calls of one worker end, and publishes the cells that have recent failures or long waits.
 // See report.ts.
 
 import { SpaceReserve } from '../../../../../proto/gen/rpc.js';
@@ -8,30 +8,31 @@ import { op, when } from '../../../kv/txn.js';
 import type { Context } from '../../ownership/context.js';
 import { workerIdOf } from '../../ownership/layout.js';
 import { commitRepeatable } from '../../shared/commits.js';
-import type { Backlog } from '../cell/backlog.js';
 import type { Call } from '../cell/call.js';
 import { CONFLICTS_MAX } from '../commit/next-step.js';
-import { isCrashError } from '../stored/results.js';
 import { addFigures, type CallReport, encodeReport, type FailureKind, NO_CALLS, worstFirst } from '../status/report.js';
+import { isCrashError } from '../stored/results.js';
 
 const REPORT_EVERY_MS = 5_000;
 const RECENT_MS = 60_000;
 /** A shorter wait is normal, and causes no report. */
 const LONG_WAIT_MS = 1_000;
 export const REPORT_CELLS_MAX = 20;
+/** A period counts the calls of so many cells, and of as many more that have a failure. */
+const CELLS_MAX = 10_000;
 
 const REFUSALS: readonly Code[] = [Code.resourceExhausted, Code.unimplemented, Code.permissionDenied, Code.unavailable];
 
 /** Undefined for a success, and if the outcome is unknown. */
-function failureOf({ answer, isInDoubt, failure, runs, conflictsAlone, send }: Call): FailureKind | undefined {
+function failureOf({ answer, isInDoubt, refusal, runs, charges, earlierFailures }: Call): FailureKind | undefined {
   if (answer === undefined) return isInDoubt ? undefined : 'timeout';
   const { error } = answer;
   if (error === undefined) return undefined;
   if (isCrashError(error)) return 'crash';
-  const thrown = (send?.record.failures ?? 0) > 0 ? 'retry' : 'method';
+  const thrown = earlierFailures > 0 ? 'retry' : 'method';
   if (!(error instanceof RpcError)) return thrown;
-  const isFromOwner = error === failure;
-  if (error.code === Code.aborted && conflictsAlone >= CONFLICTS_MAX) return 'conflict';
+  const isFromOwner = error === refusal;
+  if (error.code === Code.aborted && charges.conflict >= CONFLICTS_MAX) return 'conflict';
   if (error.code === Code.deadlineExceeded || (error.code === Code.aborted && isFromOwner)) return 'timeout';
   return isFromOwner || runs === 0 || REFUSALS.includes(error.code) ? 'refusal' : thrown;
 }
@@ -43,22 +44,29 @@ class Period {
   endMs = Number.POSITIVE_INFINITY;
 }
 
+/** What waits in the memory of one cell. */
+export interface Waiting {
+  readonly cell: string;
+  readonly calls: number;
+  /** The arrival of the oldest. */
+  readonly sinceMs: number;
+}
+
 export class CallReporter {
-  readonly #backlogs = new Map<Backlog, string>();
+  readonly #waiting: () => Iterable<Waiting>;
   #current = new Period();
   #earlier: Period[] = [];
 
-  /** Includes the waiting calls and the dead letters of a cell in the reports, until the returned function is called. */
-  follow(cell: string, backlog: Backlog): () => void {
-    this.#backlogs.set(backlog, cell);
-    return () => this.#backlogs.delete(backlog);
+  constructor(waiting: () => Iterable<Waiting>) {
+    this.#waiting = waiting;
   }
 
   /** Counts a call that has ended. */
   count(cell: string, call: Call): void {
     const { ended, failures } = this.#current;
-    ended.set(cell, (ended.get(cell) ?? 0) + 1);
     const kind = failureOf(call);
+    if (ended.size >= CELLS_MAX * (kind === undefined ? 1 : 2) && !ended.has(cell)) return;
+    ended.set(cell, (ended.get(cell) ?? 0) + 1);
     if (kind !== undefined) failures.getOrInsertComputed(cell, () => ({ ...NO_CALLS.failures }))[kind]++;
   }
 
@@ -70,13 +78,9 @@ export class CallReporter {
     const noted = new Map(
       this.#earlier.flatMap(({ failures }) => [...failures.keys()].map((cell) => [cell, NO_CALLS])),
     );
-    for (const [{ size, calls, schedule }, cell] of this.#backlogs) {
-      const deadLetters = schedule.failed;
-      if (size === 0 && deadLetters === 0) continue;
-      const [oldest] = calls;
-      const oldestMs = Math.round(nowMs - (oldest?.arrivedMs ?? nowMs));
-      if (oldestMs >= LONG_WAIT_MS || deadLetters > 0 || noted.has(cell))
-        noted.set(cell, { ...NO_CALLS, waiting: size, oldestMs, deadLetters });
+    for (const { cell, calls, sinceMs } of this.#waiting()) {
+      const oldestMs = Math.round(nowMs - sinceMs);
+      if (oldestMs >= LONG_WAIT_MS || noted.has(cell)) noted.set(cell, { ...NO_CALLS, waiting: calls, oldestMs });
     }
     const cells = Array.from(noted, ([cell, waits]) => {
       const periods = this.#earlier

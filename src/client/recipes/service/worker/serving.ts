@@ -1,33 +1,60 @@
-// What the cells of one worker share.
+// What the lanes and cells of one worker share.
 
+import type { CompareInit } from '../../../../../proto/gen/rpc.js';
 import type { GroupAccess } from '../../ownership/context.js';
-import type { BugReporter } from './bugs.js';
+import type { OwnedResource } from '../../ownership/owned.js';
 import type { Call, FinishedCall } from '../cell/call.js';
-import type { CellCommits } from '../stored/lane-batcher.js';
+import type { SharedCommits } from '../commit/shared-commits.js';
 import type { Definition } from '../definition.js';
-import type { Expiry } from '../stored/expiry.js';
 import type { PlaceChecks } from '../method/misplaced.js';
+import type { Memory } from '../reads/memory.js';
+import type { Expiry } from '../stored/expiry.js';
+import type { CellKeys, LaneKeys } from '../stored/keys.js';
+import type { LaneReads } from '../stored/lane-batcher.js';
 import { RESULT_SECONDS } from '../stored/results.js';
-import type { Copies } from '../reads/copies.js';
+import type { Budget } from './budget.js';
+import type { BugReporter } from './bugs.js';
+import type { Lane } from './lane.js';
+import type { LaneWatch } from './lane-watch.js';
+import type { Places } from './places.js';
 import type { CallReporter } from './reporter.js';
-import type { Waking } from '../sends/waking.js';
 
 export interface Serving extends GroupAccess, Definition {
+  /** The lanes that the worker owns, by their IDs. */
+  readonly lanes: Map<string, Lane>;
+  readonly budget: Budget;
   readonly expiry: Expiry;
-  readonly commits: CellCommits;
-  readonly waking: Waking;
-  readonly copies: Copies;
+  readonly reads: LaneReads;
+  readonly commits: SharedCommits;
   readonly places: PlaceChecks;
   readonly reporter: CallReporter;
   /** The limit for all runs of one call. */
   readonly timeoutMs: number;
-  /** Whether idle cells leave the group. */
-  readonly removesIdleCells: boolean;
+  /** A state that any cell of the group has had. It may keep changing. */
+  readonly recent: (keys: CellKeys) => Memory | Promise<Memory>;
+  /** Returns a larger number each time, which orders the sends and timers that methods make. */
+  readonly nextOrder: () => number;
   readonly report: (error: unknown) => void;
   readonly reportBug: BugReporter;
   readonly warnOfDeadLetter: (call: Call, cell: string) => void;
   /** It does not throw. */
   readonly onCall: ((call: FinishedCall) => void) | undefined;
+}
+
+/** A lane as its cells see it. */
+export interface LaneAccess {
+  readonly serving: Serving;
+  readonly resource: OwnedResource;
+  readonly keys: LaneKeys;
+  readonly guard: CompareInit;
+  /** When the worker has acquired the lane. */
+  readonly began: { readonly atMs: number; readonly wallMs: number };
+  /** The cells for which a commit without a response may have changed the timers, or may still do so. */
+  readonly unsureCells: Set<string>;
+  readonly watch: LaneWatch;
+  readonly places: Places;
+  /** Drops a cell that has neither memory nor work. */
+  forget(cell: string): void;
 }
 
 /** A result takes its lease before its method runs, and must last for RESULT_SECONDS after the commit. */

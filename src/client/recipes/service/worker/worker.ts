@@ -2,34 +2,38 @@
 
 import { serviceErrors } from '../../../../errors/service.js';
 import { check, keySegment } from '../../../base/arguments.js';
+import { waitForShared } from '../../../base/cancellation.js';
 import type { Sync } from '../../../base/sync.js';
 import { admitDirectWrite, inBackground } from '../../../connection/direct-writes.js';
 import type { CallOptions } from '../../../connection/options.js';
-import type { GroupAccess } from '../../ownership/context.js';
+import { laneOf } from '../../ownership/lanes.js';
 import type { OwnershipWorker } from '../../ownership/worker.js';
-import type { Cell } from '../cell/cell.js';
+import { cellName, requestOf, type ServiceCallOptions, unsentError } from '../caller/request.js';
 import { refusalOfCall } from '../method/scope.js';
-import type { Request } from '../stored/results.js';
-import { requestOf, type ServiceCallOptions, unsentError } from '../caller/request.js';
+import type { SharedGroup } from '../shared-group.js';
 import { traceCall } from '../spans.js';
+import type { Request } from '../stored/results.js';
+import type { Lane } from './lane.js';
 
 /** Serves its share of the cells until it or its client is closed. It recovers from every error. */
 export class CellWorker implements AsyncDisposable {
-  readonly #access: GroupAccess;
-  readonly #worker: OwnershipWorker<Cell>;
+  readonly #group: SharedGroup;
+  readonly #lanes: ReadonlyMap<string, Lane>;
+  readonly #worker: OwnershipWorker;
   /** Whether the worker follows its cells and their calls. It suits a readiness probe. */
   readonly sync: Sync;
 
   /** @internal */
-  constructor(access: GroupAccess, worker: OwnershipWorker<Cell>) {
-    this.#access = access;
+  constructor(group: SharedGroup, lanes: ReadonlyMap<string, Lane>, worker: OwnershipWorker) {
+    this.#group = group;
+    this.#lanes = lanes;
     this.#worker = worker;
     this.sync = worker.sync;
   }
 
-  /** The IDs of the cells that the worker owns. */
+  /** The IDs of the cells in the worker's lanes that have work, or that it still has in memory. */
   get owned(): string[] {
-    return this.#worker.owned;
+    return [...this.#lanes.values().flatMap(({ cells }) => cells.keys())];
   }
 
   /**
@@ -46,15 +50,18 @@ export class CellWorker implements AsyncDisposable {
   }
 
   async #handle(cell: string, method: string, input: unknown, options: ServiceCallOptions): Promise<unknown> {
-    check('cell', cell, keySegment);
+    check('cell', cell, cellName);
     check('method', method, keySegment);
-    const request = requestOf(this.#access.connection.environment, [cell, method], input, options);
-    const owned = this.#worker.get(cell);
-    if (owned === undefined) throw unsentError(cell, request, serviceErrors.notOwner(cell));
+    const request = requestOf(this.#group.caller.newId, [cell, method], input, options);
+    const notOwner = (): Error => unsentError(cell, request, serviceErrors.notOwner(cell));
+    const lane = this.#lanes.get(laneOf(cell));
+    if (lane === undefined) throw notOwner();
     admitDirectWrite();
+    if (!lane.isReady) await waitForShared(this.#group.connection.environment, lane.ready, request, '').catch(() => {});
+    if (!lane.isReady || lane.watch.signal.aborted) throw notOwner();
     // The cell goes on to run the calls of other tasks.
-    const handle = (sent: Request): Promise<Uint8Array> => inBackground(() => owned.prepared.handle(sent));
-    return await traceCall(this.#access, 'handle', [cell, method], request, handle);
+    const handle = (sent: Request): Promise<Uint8Array> => inBackground(() => lane.cell(cell).handle(sent));
+    return await traceCall(this.#group, 'handle', [cell, method], request, handle);
   }
 
   /** Hands over the cells with their waiting calls. See `OwnershipWorker.close`. */

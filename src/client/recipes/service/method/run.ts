@@ -1,0 +1,173 @@
+// One run of a method: its attempt, its timeout, and its waits for the store.
+
+import { serviceErrors } from '../../../../errors/service.js';
+import { unlessAborted, whenAborted } from '../../../base/cancellation.js';
+import { type CallMetadata, type ClientEnvironment, wallMs } from '../../../base/environment.js';
+import { isTransient } from '../../../base/timing.js';
+import type { CallOptions } from '../../../connection/options.js';
+import { internalsOf, type OuterAttempt } from '../../../stm/internals.js';
+import { StmAttempt } from '../../../stm/stm.js';
+import type { StmPart } from '../../../stm/write-set.js';
+import type { Call } from '../cell/call.js';
+import type { Schedule } from '../cell/schedule.js';
+import type { Memory } from '../reads/memory.js';
+import type { CellKeys } from '../stored/keys.js';
+import { encodeValue } from '../stored/results.js';
+import type { LaneAccess } from '../worker/serving.js';
+import { contextOf } from './context.js';
+import { type Misplaced, NONE_MISPLACED } from './misplaced.js';
+import { withoutDirectWrites } from './scope.js';
+import { type Size, StateUse } from './state-use.js';
+
+/** A run that times out after one read has taken this long, or half of its time, has met an outage. */
+const SLOW_READ_MS = 1_000;
+
+/** The cell as the runs of one batch see it. */
+export interface RunningCell extends OuterAttempt {
+  readonly lane: LaneAccess;
+  /** It does not change during the runs. */
+  readonly memory: Memory;
+  readonly schedule: Schedule;
+  readonly misplaced: Misplaced;
+  /** The size of the state, and the number of new timers, with the writes of the earlier runs. */
+  readonly size: Size;
+  readonly addedTimers: number;
+}
+
+/** A run whose method has returned. Its writes are those of its `tx`. */
+export interface Success {
+  readonly result: Uint8Array;
+  readonly parts: readonly StmPart[];
+}
+
+/** The options of a run's requests. Creating a signal is slow, and most runs need none. */
+const lazyOptions = (run: Run): CallOptions => ({
+  get signal(): AbortSignal {
+    return run.signal;
+  },
+});
+
+export class Run {
+  readonly call: Call;
+  readonly tx: StmAttempt;
+  /** The method's clock. */
+  readonly now: number;
+  readonly use: StateUse;
+  /** By how many timers it and the earlier runs have enlarged the cell. */
+  addedTimers: number;
+  /** The trace context of the run. */
+  trace: CallMetadata = {};
+  hasTimedOut = false;
+  /** The error of a read that has failed for an outage, or the timeout if a slow read has caused it. */
+  outage: unknown;
+  readonly #cell: RunningCell;
+  readonly #environment: ClientEnvironment;
+  #abort: AbortController | undefined;
+  /** Set once the run was stopped. */
+  #stop: { readonly reason: unknown } | undefined;
+  /** The beginning of each read that is in flight. */
+  #reads: Map<object, number> | undefined;
+  #longestReadMs = 0;
+  #checks: Map<string, Promise<Misplaced>> | undefined;
+
+  constructor(cell: RunningCell, call: Call) {
+    const { connection, kv } = cell.lane.serving;
+    this.call = call;
+    this.#cell = cell;
+    this.#environment = connection.environment;
+    // The clock may have been set back since the timer was found due.
+    this.now = Math.max(wallMs(this.#environment), call.dueMs ?? 0);
+    this.use = new StateUse(cell.size);
+    this.addedTimers = cell.addedTimers;
+    this.tx = new StmAttempt(kv, lazyOptions(this), [], cell);
+  }
+
+  /** Aborts if the lane is lost, or the method times out. */
+  get signal(): AbortSignal {
+    this.#abort ??= new AbortController();
+    if (this.#stop !== undefined) this.#abort.abort(this.#stop.reason);
+    return this.#abort.signal;
+  }
+
+  /** Settles like `read`, and notes whether it has met an outage. */
+  async awaitStore<T>(read: T | Promise<T>): Promise<T> {
+    if (!(read instanceof Promise)) return read;
+    const beganMs = this.#environment.nowMs();
+    this.#reads ??= new Map();
+    this.#reads.set(read, beganMs);
+    try {
+      return await unlessAborted(read, this.signal);
+    } catch (error) {
+      if (this.#stop === undefined && isTransient(error)) this.outage = error;
+      throw error;
+    } finally {
+      this.#reads.delete(read);
+      this.#longestReadMs = Math.max(this.#longestReadMs, this.#environment.nowMs() - beganMs);
+    }
+  }
+
+  /** For another cell. */
+  async misplacedIn(keys: CellKeys): Promise<Misplaced> {
+    const { places } = this.#cell.lane.serving;
+    if (places.isKnownAsRight(keys)) return NONE_MISPLACED;
+    this.#checks ??= new Map();
+    return await this.#checks.getOrInsertComputed(keys.cell, () => this.awaitStore(places.check(keys, this.signal)));
+  }
+
+  /** Calls the method, and prepares what it has included. Rejects as soon as the lane is lost or the call's time is up. */
+  perform(method: (context: object) => unknown): Promise<Success> {
+    const { serving, watch } = this.#cell.lane;
+    return new Promise((resolve, reject) => {
+      const stop = (reason: unknown): void => {
+        end();
+        this.#stop = { reason };
+        this.#abort?.abort(reason);
+        reject(reason);
+      };
+      const leftMs = Math.max(0, Math.ceil(serving.timeoutMs - this.call.runMs));
+      const timer = this.#environment.after(leftMs, () => stop(this.#timedOut()));
+      const stopListening = whenAborted(watch.signal, () => stop(watch.signal.reason));
+      const end = (): void => {
+        timer.cancel();
+        stopListening();
+      };
+      this.#act(method).then(
+        (success) => {
+          end();
+          resolve(success);
+        },
+        (error: unknown) => {
+          end();
+          reject(error);
+        },
+      );
+    });
+  }
+
+  #timedOut(): Error {
+    const { timeoutMs } = this.#cell.lane.serving;
+    const error = serviceErrors.methodTimedOut(this.call.method, timeoutMs);
+    const nowMs = this.#environment.nowMs();
+    const [oldestMs = nowMs] = this.#reads?.values() ?? [];
+    if (Math.max(this.#longestReadMs, nowMs - oldestMs) >= Math.min(SLOW_READ_MS, timeoutMs / 2)) this.outage ??= error;
+    this.hasTimedOut = true;
+    return error;
+  }
+
+  async #act(method: (context: object) => unknown): Promise<Success> {
+    const { laterWrites } = this.call;
+    const attempt = internalsOf(this.tx);
+    const context = contextOf(this.#cell, this);
+    const value = await attempt.act(this.#cell.lane.serving.connection, () =>
+      withoutDirectWrites('method', laterWrites.nextRun(), () => method(context)),
+    );
+    attempt.misuse.fixWrites();
+    const result = encodeValue(value);
+    const { validations, included } = attempt.writes;
+    for (const validate of validations) await validate();
+    if (included.length === 0) return { result, parts: [] };
+    const options = { signal: this.signal };
+    const parts = included.map((part) => withoutDirectWrites('method', laterWrites.nextRun(), () => part(options)));
+    return { result, parts: await Promise.all(parts) };
+  }
+}

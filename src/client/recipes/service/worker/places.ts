@@ -1,0 +1,64 @@
+// Limits the cells of one lane that work at the same time. Each lane has its own places, so those of an unavailable partition
+// cannot take them all.
+
+import type { Budget } from './budget.js';
+
+export const PLACES_MAX = 64;
+/** While the worker's budget is exceeded. One method that hangs must not stop the lane. */
+const PLACES_MIN = 4;
+
+export class Places {
+  readonly #budget: Budget;
+  #taken = 0;
+  /** The cells that wait, in their order. */
+  readonly #waiting = new Set<() => void>();
+
+  constructor(budget: Budget) {
+    this.#budget = budget;
+  }
+
+  get #hasFree(): boolean {
+    return this.#taken < (this.#budget.isExceeded ? PLACES_MIN : PLACES_MAX);
+  }
+
+  /** Whether a cell waits for a place. */
+  get isWanted(): boolean {
+    return this.#waiting.size > 0;
+  }
+
+  /** Whether so many wait that the lane should leave the work of further cells in the store. */
+  get isCrowded(): boolean {
+    return this.#waiting.size >= PLACES_MAX;
+  }
+
+  tryEnter(): boolean {
+    const isFree = this.#waiting.size === 0 && this.#hasFree;
+    if (isFree) this.#taken++;
+    return isFree;
+  }
+
+  /** Call it after `tryEnter` has failed. */
+  enter(): Promise<void> {
+    return new Promise((resolve) => void this.#waiting.add(resolve));
+  }
+
+  leave(): void {
+    this.#taken--;
+    for (const admit of this.#waiting) {
+      if (!this.#hasFree) return;
+      this.#waiting.delete(admit);
+      this.#taken++;
+      admit();
+    }
+  }
+
+  /**
+   * Resolves when the cells that wait now have got their places, or at once if they are few. Cells that keep returning to the line
+   * therefore cannot starve those that the lane has yet to find.
+   */
+  async turn(): Promise<void> {
+    if (!this.isCrowded) return;
+    await this.enter();
+    this.leave();
+  }
+}

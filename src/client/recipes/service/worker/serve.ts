@@ -1,0 +1,124 @@
+// Starts a worker of a service.
+
+import { Code, type RpcError } from '../../../../errors.js';
+import { atLeast, callback, checkOptions } from '../../../base/arguments.js';
+import { callSafely, reporterOf } from '../../../base/callbacks.js';
+import { type JoinOptions, joinGroup, joinOptions } from '../../ownership/join.js';
+import { isLane } from '../../ownership/lanes.js';
+import type { OwnedResource } from '../../ownership/owned.js';
+import { repeat } from '../../shared/back-off.js';
+import { Host } from '../../shared/host.js';
+import { serviceCallOptions } from '../caller/request.js';
+import type { FinishedCall } from '../cell/call.js';
+import { SharedCommits } from '../commit/shared-commits.js';
+import type { Definition } from '../definition.js';
+import { PlaceChecks } from '../method/misplaced.js';
+import { adoptCell, prepareGroup } from '../migration/upgrade.js';
+import type { SharedGroup } from '../shared-group.js';
+import { Budget, MEMORY_BYTES_DEFAULT } from './budget.js';
+import { bugReporter, deadLetterWarner } from './bugs.js';
+import { type Lane, serveLane } from './lane.js';
+import { namesOf, refuseOtherService } from './one-service.js';
+import { CallReporter, type Waiting } from './reporter.js';
+import type { Serving } from './serving.js';
+import { CellWorker } from './worker.js';
+
+/**
+ * The options of `join`, with production defaults. The `name` is the host name and process ID. The `session` is `guarded`, with a
+ * TTL of 10 seconds and, except on etcd, a `graceMs` of 250. The resources are the service's 64 lanes.
+ */
+export interface ServeOptions extends Partial<Omit<JoinOptions, 'prepare'>> {
+  /** A call whose runs take longer in total fails, and the cell's other calls continue. Default: 5,000. */
+  readonly timeoutMs?: number;
+  /** The estimated heap that cells may take. Beyond it, the least recently used ones are unloaded. Default: 64 MiB. */
+  readonly memoryBytes?: number;
+  /** Called for each call that ends in this worker, with its wait, runs and error. It suits metrics and logs. */
+  readonly onCall?: (call: FinishedCall) => void;
+}
+
+const GRACE_MS = 250;
+const METHOD_TIMEOUT_MS_DEFAULT = 5_000;
+
+const { prepare: _prepare, ...joinFields } = joinOptions;
+const serveOptions = {
+  ...joinFields,
+  timeoutMs: serviceCallOptions.timeoutMs,
+  memoryBytes: atLeast(1),
+  onCall: callback,
+};
+
+function* waitingIn(lanes: ReadonlyMap<string, Lane>): Generator<Waiting> {
+  for (const { cells } of lanes.values()) for (const { waiting } of cells.values()) if (waiting) yield waiting;
+}
+
+function servingOf(group: SharedGroup, definition: Definition, name: string, options: ServeOptions): Serving {
+  const { timeoutMs = METHOD_TIMEOUT_MS_DEFAULT, memoryBytes = MEMORY_BYTES_DEFAULT, onCall, onError } = options;
+  const report = reporterOf(`the service worker ${JSON.stringify(name)}`, onError);
+  const lanes = new Map<string, Lane>();
+  let order = 0;
+  return {
+    ...group,
+    ...definition,
+    lanes,
+    budget: new Budget(group.connection.environment, memoryBytes),
+    commits: new SharedCommits(group),
+    places: new PlaceChecks(definition, group.queries.probe),
+    reporter: new CallReporter(() => waitingIn(lanes)),
+    timeoutMs,
+    recent: (keys) => {
+      const lane = lanes.get(keys.lane.lane);
+      return lane?.isReady === true ? lane.cell(keys.cell).recent() : group.copies.recent(keys);
+    },
+    nextOrder: () => order++,
+    report,
+    reportBug: bugReporter(onError && report),
+    warnOfDeadLetter: deadLetterWarner(group),
+    onCall: onCall && ((call) => callSafely('onCall', () => onCall(call))),
+  };
+}
+
+/** See `Service.serve`. */
+export async function serve(group: SharedGroup, definition: Definition, options: ServeOptions): Promise<CellWorker> {
+  checkOptions(options, serveOptions);
+  const { connection, layout, closed } = group;
+  const { environment } = connection;
+  const {
+    name = environment.processName?.() ?? 'worker',
+    session = () => Host.of(connection).workerSession(layout.group, closed, GRACE_MS),
+    timeoutMs: _timeoutMs,
+    memoryBytes: _memoryBytes,
+    onCall: _onCall,
+    ...join
+  } = options;
+  const serving = servingOf(group, definition, name, options);
+  const names = namesOf(definition);
+  await refuseOtherService(group, names);
+  await prepareGroup(group, closed);
+
+  let sessions = 0;
+  /** A restore or a deletion may have taken the lanes away since the last session. */
+  const prepareAgain = (signal: AbortSignal): Promise<void> => {
+    let isPrepared = false;
+    const onFailure = (error: unknown): void => void (signal.aborted || serving.report(error));
+    return repeat({ environment, signal, isDone: () => isPrepared, onFailure }, async () => {
+      await prepareGroup(group, signal);
+      isPrepared = true;
+    });
+  };
+  const run = (resource: OwnedResource): Promise<void> =>
+    isLane(resource.id) ? serveLane(serving, resource) : adoptCell(group, resource);
+  const worker = await joinGroup(group, closed, { ...join, name, session }, run, {
+    service: names,
+    onJoined: (context, signal) => {
+      void serving.reporter.publish(context, signal);
+      if (sessions++ > 0) void prepareAgain(signal);
+    },
+  });
+  // Another service may have started at the same time.
+  await refuseOtherService(group, names).catch(async (error: RpcError) => {
+    if (error.code !== Code.failedPrecondition) return;
+    await worker.close().catch(serving.report);
+    throw error;
+  });
+  return new CellWorker(group, serving.lanes, worker);
+}
