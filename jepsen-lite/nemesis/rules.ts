@@ -22,8 +22,11 @@ export function drawPrefixes(random: SimRandom): string[] {
 }
 
 /** Keeps adding and removing routing rules. Returns a description of the fault and a function that ends it. */
-export function changeRules(cluster: SimCluster, random: SimRandom): readonly [string, () => void] {
-  const prefixes = drawPrefixes(random);
+export function changeRules(
+  cluster: SimCluster,
+  random: SimRandom,
+  prefixes: readonly string[] = drawPrefixes(random),
+): readonly [string, () => void] {
   let on = true;
   const isOn = (): boolean => on;
   for (const prefix of prefixes) void toggle(cluster, prefix, random, isOn);

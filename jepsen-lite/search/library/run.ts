@@ -144,7 +144,20 @@ class Run {
     const { revision } = await keys.kv.put('end', '');
     await scene.until(() => scene.history.revision >= revision);
     scene.runChecks();
+    if (scene.chosenIdTimeoutMs !== undefined) await this.#callOffline();
     scene.enter('done');
+  }
+
+  /** A call that has never reached the store cannot know what has become of its ID. Random faults rarely lead to that. */
+  async #callOffline(): Promise<void> {
+    const { network, names } = this.#scene.cluster;
+    const app = new Application(this.#scene, 'offline');
+    for (const name of names) network.cut('offline', name);
+    const queue = app.keys.queue.open('offline');
+    const traits = { takes: 'signal', hasChosenId: true } as const;
+    await app.call('enqueue without a connection', (options) => queue.enqueue(0, { ...options, id: 'job' }), traits);
+    app.close();
+    network.healAll();
   }
 
   async #record(startRevision: number): Promise<void> {

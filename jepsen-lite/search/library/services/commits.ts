@@ -1,23 +1,15 @@
-// Replays one history of the store. Each commit must come from the cell's owner, and have exactly the effect of running its
-// methods one after another at its revision.
+// Replays one history of the store. Each commit must come from the owner of its cell's lane. A revision may have the commits of
+// several cells, and must have exactly the effect of running their methods one after another.
 
 import assert from 'node:assert/strict';
 import type { Change } from '../history.js';
 import type { Commit, EraChange, Histories } from './history-types.js';
+import { callsOf, OUTBOX, ownerKeyOf, resultOf } from './keys.js';
 import { checkCoins, checkPeek } from './reads.js';
-import {
-  CRASHES_OWNER,
-  callsOf,
-  OUTBOX,
-  ownerKeyOf,
-  RESULT_MS,
-  type Records,
-  type Run,
-  resourceKeyOf,
-  resultsOf,
-  type Scan,
-} from './records.js';
-import { isSendKey, SendReplay } from './sends.js';
+import { CRASHES_OWNER, RESULT_MS, type Records, type Run, type Scan } from './records.js';
+import { isSend, SendReplay } from './sends.js';
+import { inSerialOrder } from './shared-commits.js';
+import { WakeUps } from './wake-ups.js';
 
 /** The iterations of a call may miss a recent plain deletion beyond this many keys. See docs/design/services.md. */
 const COMPARED_KEYS = 32;
@@ -32,12 +24,13 @@ const isData = ({ key }: Change): boolean => /\/(items|archive|coins)\/./.test(k
 class Replay {
   readonly commits = new Map<Run, Commit>();
   readonly sends: SendReplay;
+  readonly #wakeUps = new WakeUps();
   readonly #records: Records;
   readonly #histories: Histories;
   /** The number of the last committed run of each cell, before the current commit. */
   readonly #lastRuns = new Map<string, number>();
   readonly #store = new Map<string, Version>();
-  /** The writes of the runs so far in the current commit. */
+  /** The writes of the runs so far in the current revision. */
   #writes = new Map<string, string | undefined>();
   /** The runs that have taken effect, by the keys of their results, until those expire. */
   readonly #succeeded = new Map<string, Run>();
@@ -53,7 +46,11 @@ class Replay {
   }
 
   apply(revision: number, changes: readonly EraChange[]): void {
-    const runs = changes.flatMap((change) => this.#runIn(change) ?? []).sort((a, b) => a.number - b.number);
+    const runs = inSerialOrder(
+      revision,
+      changes.flatMap((change) => this.#runIn(change) ?? []),
+      this.commits,
+    );
     this.#writes = new Map();
     const messages = runs.flatMap((run) => this.#replay(run));
     for (const { call, number } of runs) this.#lastRuns.set(call.cell, number);
@@ -61,8 +58,9 @@ class Replay {
       revision,
       changes,
       runs: runs.map((run) => ({ run, hasThrown: this.commits.get(run)?.hasThrown === true })),
-      hasSucceeded: ({ cell, id }) => this.#succeeded.has(resultsOf(cell) + id),
+      hasSucceeded: ({ cell, id }) => this.#succeeded.has(resultOf(cell, id)),
     });
+    this.#wakeUps.apply(revision, changes);
     const added = changes.filter(({ key }) => key.startsWith(`${OUTBOX}/messages/`)).map(({ value }) => value);
     assert.deepEqual(
       added.sort(),
@@ -85,31 +83,23 @@ class Replay {
       if (value === undefined) this.#delete(change);
       else this.#store.set(key, { value, createRevision: this.#store.get(key)?.createRevision ?? revision });
     }
-    for (const { cell, kind, start } of this.sends.waiting)
-      assert(
-        this.#store.has(resourceKeyOf(cell)),
-        `at revision ${revision}, ${kind} ${start} waits for ${cell}, which is not in its group`,
-      );
     if (runs.length > 0) checkCoins(this.#records, revision, (key) => this.#store.has(key));
   }
 
   #delete({ key, revision, atMs }: EraChange): void {
     const { startMs = Number.NEGATIVE_INFINITY } = this.#succeeded.get(key)?.call ?? {};
     assert(atMs >= startMs + RESULT_MS, `revision ${revision} deletes ${key} only ${atMs - startMs} ms after its call`);
-    const removed = this.#records.cells.find((cell) => key === resourceKeyOf(cell));
-    const stranded = removed && [...this.#store.keys()].find((other) => other.startsWith(callsOf(removed)));
-    assert(stranded === undefined, `revision ${revision} removes ${removed} from its group while ${stranded} waits`);
     this.#succeeded.delete(key);
     this.#store.delete(key);
   }
 
   /** Returns the run whose commit a change shows: by a result, a receipt, or the error in a send or a timer. */
   #runIn(change: EraChange): Run | undefined {
-    const { key, value } = change;
+    const { key, value, meaning } = change;
     if (value === undefined) return undefined;
-    if (key.includes('/results/')) return this.#runOfResult(change, value);
-    const thrower = isSendKey(key) ? /"run (\d+) gives up"/.exec(value)?.[1] : undefined;
-    const number = thrower ?? /\/receipts\/(\d+)$/.exec(key)?.[1];
+    if (meaning?.kind === 'result') return this.#runOfResult(change, value);
+    const thrower = isSend(change) ? /"run (\d+) gives up"/.exec(value)?.[1] : undefined;
+    const number = thrower ?? /\/receipts\/[^/]+\/(\d+)$/.exec(key)?.[1];
     const run = this.#records.runs.get(Number(number));
     return run && this.#commit(run, change, thrower !== undefined);
   }
@@ -122,7 +112,7 @@ class Replay {
     if (error?.retryable !== undefined || error?.code === CRASHES_OWNER) return undefined;
     const run = this.#records.runs.get(error?.code ?? returned);
     assert(run !== undefined, `no method has produced ${value} at revision ${revision}`);
-    assert.equal(key, resultsOf(run.call.cell) + run.call.id);
+    assert.equal(key, resultOf(run.call.cell, run.call.id));
     if (error === undefined) this.#succeeded.set(key, run);
     return this.#commit(run, change, error !== undefined);
   }
@@ -132,7 +122,7 @@ class Replay {
     const owner = this.#store.get(ownerKeyOf(cell));
     assert(
       owner?.value === run.worker && owner.createRevision === run.token,
-      `${run.worker} has committed revision ${revision} after it had lost ${cell}`,
+      `${run.worker} has committed revision ${revision} after it had lost the lane of ${cell}`,
     );
     assert(era === run.era, `run ${run.number} began before a restore, and was committed after it`);
     assert(!this.commits.has(run), `run ${run.number} was committed twice`);

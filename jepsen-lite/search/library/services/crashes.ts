@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { EraChange } from './history-types.js';
-import { type Call, CRASHES_OWNER, callsOf, ownerKeyOf, type Records, resultsOf } from './records.js';
+import { callsOf, ownerKeyOf } from './keys.js';
+import { type Call, CRASHES_OWNER, type Records } from './records.js';
 
 /** A call fails once this many owners have ended after they inherited it. */
 export const INHERITING_OWNERS_MAX = 2;
@@ -37,8 +38,7 @@ export function checkCrashes(records: Records, era: number, history: readonly Er
   // A full store may refuse the counts.
   for (const call of records.calls.values())
     if (call.task.kind === 'crash' && !records.mayBeFull) checkBound(records, era, history, call);
-  for (const [at, { key, value }] of history.entries()) {
-    const cell = value?.includes(CRASHES_OWNER) && records.cells.find((one) => key.startsWith(resultsOf(one)));
-    if (cell) checkBlame(records, history.slice(0, at), cell, key.slice(resultsOf(cell).length));
-  }
+  for (const [at, { meaning, value }] of history.entries())
+    if (meaning?.kind === 'result' && value?.includes(CRASHES_OWNER))
+      checkBlame(records, history.slice(0, at), meaning.cell, meaning.name);
 }

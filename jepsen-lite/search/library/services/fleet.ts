@@ -31,7 +31,7 @@ export class Fleet {
   }
 
   ownerOf(cell: string): Process | undefined {
-    return this.all.find(({ worker }) => worker?.owned.includes(cell));
+    return this.all.find((process) => process.owns(cell));
   }
 
   /** Resolves when the new process has joined the group, or has ended. */

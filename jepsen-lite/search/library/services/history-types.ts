@@ -1,6 +1,7 @@
 // The history of the store, and the commits in it, as the checks share them.
 
 import type { Change } from '../history.js';
+import type { Meaning } from './keys.js';
 
 export interface Commit {
   readonly revision: number;
@@ -11,6 +12,7 @@ export interface Commit {
 export interface EraChange extends Change {
   readonly era: number;
   readonly atMs: number;
+  readonly meaning: Meaning | undefined;
 }
 
 /** By era. */

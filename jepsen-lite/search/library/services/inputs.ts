@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict';
 
-export type Input = number | Readonly<Record<string, 0>>;
+export type Input = number | readonly [start: number, padding: string] | Readonly<Record<string, 0>>;
 
 /** They have 3,628,800 orders. */
 const LETTERS = [...'abcdefghij'];
@@ -23,6 +23,7 @@ export function inputOf(start: number): Input {
 
 export function startOf(input: Input): number {
   if (typeof input !== 'object') return input;
+  if (Array.isArray(input)) return input[0];
   const unused = [...LETTERS];
   let [start, weight] = [0, 1];
   for (const letter of Object.keys(input)) {

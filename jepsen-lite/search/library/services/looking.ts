@@ -2,7 +2,8 @@
 
 import type { Scene } from '../scene.js';
 import type { Context, Views } from './collections.js';
-import { COINS, coinsOf, itemsOf, type Records, type Run, type Seen, type Step } from './records.js';
+import { coinsOf, itemsOf } from './keys.js';
+import { COINS, type Records, type Run, type Seen, type Step } from './records.js';
 
 /** Every key that the state of `cell` can have, with its value. */
 export function seenIn({ ids }: Records, cell: string, { items, coins }: Views): Seen {

@@ -4,18 +4,9 @@ import { type Keys, op, type StmAttempt } from '../../../../src/client/index.js'
 import type { Scene } from '../scene.js';
 import { type Collections, type Context, type LookContext, state, stored } from './collections.js';
 import { type Input, startOf } from './inputs.js';
+import { archiveOf, GROUP, itemsOf, OUTBOX, receiptsOf } from './keys.js';
 import { moveCoin, peekAt, seenIn } from './looking.js';
-import {
-  archiveOf,
-  type Call,
-  GROUP,
-  itemsOf,
-  OUTBOX,
-  type Records,
-  type Run,
-  receiptsOf,
-  type Step,
-} from './records.js';
+import type { Call, Records, Run, Step } from './records.js';
 import { Sending } from './sending.js';
 
 export const METHOD_TIMEOUT_MS = 300;
@@ -90,6 +81,22 @@ function writeInPart(scene: Scene, tx: StmAttempt, key: string, { steps }: Run):
   steps.push({ kind: 'write', key, value });
 }
 
+/** Adds a write for which the server refuses the whole request: one with a lease that does not exist, or two of one key. */
+function addRefusedWrite(scene: Scene, { tx, cell }: Context): void {
+  const key = `${receiptsOf(cell)}refused`;
+  if (scene.chance(0.5)) tx.put(key, '', { lease: 1n });
+  else tx.include(() => ({ op: op.txn({ success: [op.put(key, 'first'), op.put(key, 'second')] }) }));
+}
+
+async function read({ tx, cell, items }: Context, key: string): Promise<Step> {
+  const isOwn = key.startsWith(itemsOf(cell));
+  return {
+    kind: 'read',
+    key,
+    value: isOwn ? items.get(key.slice(itemsOf(cell).length)) : await tx.getJson<number>(key),
+  };
+}
+
 export function defineService(scene: Scene, records: Records, keys: Keys, place: Place) {
   const outbox = keys.outbox.open<number>(OUTBOX);
   const inCellShare = scene.pick([0, 0.1, 0.4]);
@@ -156,7 +163,13 @@ export function defineService(scene: Scene, records: Records, keys: Keys, place:
     else if (task.kind === 'fail') return records.runsOf(call).length > task.times ? run.number : giveUp(run);
     else if (task.kind === 'slow') await place.sleep(task.ms);
     else if (task.kind === 'free') run.steps.push(...deleteOldest(context));
-    else await new Promise(() => place.crash());
+    else if (task.kind === 'cancel') for (const name of task.names) sending.cancel(name);
+    else if (task.kind === 'read') {
+      run.steps.push(await read(context, task.key));
+      await place.sleep(task.ms);
+    } else if (task.kind === 'refused') {
+      if (records.runsOf(call).length <= task.times) addRefusedWrite(scene, context);
+    } else if (!records.requeued.has(call)) await new Promise(() => place.crash());
     return run.number;
   };
 

@@ -16,9 +16,10 @@ import { isClear, outcomeOf } from '../careless/errors.js';
 import { type Loss, losingResponses } from '../careless/lost-responses.js';
 import type { Scene } from '../scene.js';
 import { inputOf } from './inputs.js';
+import { archiveOf, itemsOf, ownerKeyOf } from './keys.js';
 import { defineService, METHOD_TIMEOUT_MS } from './method.js';
 import { Reader } from './reader.js';
-import { archiveOf, type Call, CRASHES_OWNER, itemsOf, type Records, type Task } from './records.js';
+import { type Call, CRASHES_OWNER, hasSameId, type Records, type Task } from './records.js';
 
 const TIMEOUT_MS = 10_000;
 /** A call may take a second beyond its deadline to learn its outcome. */
@@ -48,6 +49,7 @@ export class Process {
   readonly machine: SimNode;
   readonly sleep: (ms: number) => Promise<void>;
   readonly reader: Reader;
+  readonly service: ReturnType<typeof defineService>;
   worker: CellWorker | undefined;
   /** The number of calls in progress. */
   pending = 0;
@@ -58,7 +60,6 @@ export class Process {
   readonly #scene: Scene;
   readonly #records: Records;
   readonly #client: Client;
-  readonly #service: ReturnType<typeof defineService>;
 
   constructor(scene: Scene, records: Records) {
     this.#scene = scene;
@@ -79,8 +80,8 @@ export class Process {
       ...(scene.hasUsers && { credentials: () => scene.credentials }),
     });
     const keys = scene.namespace === '' ? this.#client : this.#client.namespace(scene.namespace);
-    this.#service = defineService(scene, records, keys, this);
-    this.reader = new Reader(scene, records, this.#service, this.name);
+    this.service = defineService(scene, records, keys, this);
+    this.reader = new Reader(scene, records, this.service, this.name);
   }
 
   crash(powerFails = false): void {
@@ -96,10 +97,11 @@ export class Process {
   }
 
   async #serve(): Promise<void> {
-    const scene = this.#scene;
+    const [scene, { memoryBytes }] = [this.#scene, this.#records];
     const options = {
       name: this.name,
       timeoutMs: METHOD_TIMEOUT_MS,
+      ...(memoryBytes !== undefined && { memoryBytes }),
       // Few pauses outlast the default session.
       ...(scene.chance(0.5) && { session: () => this.#client.lease.session(2, { guarded: scene.chance(0.7) }) }),
       onError: (error: unknown) => {
@@ -114,11 +116,16 @@ export class Process {
     };
     do {
       await this.sleep(10);
-      this.worker = await this.#service.serve(options).catch(this.#afterFault);
+      this.worker = await this.service.serve(options).catch(this.#afterFault);
     } while (this.worker === undefined);
   }
 
-  /** Hands over the cells, and joins again. */
+  /** Whether it owns the lane of `cell`, as far as the history has got. */
+  owns(cell: string): boolean {
+    return this.worker !== undefined && this.#records.owners.get(ownerKeyOf(cell)) === this.name;
+  }
+
+  /** Hands over the lanes, and joins again. */
   async rejoin(): Promise<void> {
     // Its first worker is still starting, and a second one would take its place here without closing it.
     if (this.worker === undefined) return;
@@ -134,7 +141,7 @@ export class Process {
   /** Makes a random call, send, read or write. */
   async step(): Promise<unknown> {
     const [scene, { calls, cells }] = [this.#scene, this.#records];
-    if (scene.chance(0.18)) return this.#write(scene.pick(cells));
+    if (scene.chance(0.18)) return this.#writeAtRandom(scene.pick(cells));
     if (scene.chance(0.12)) return this.reader.step();
     const recent = [...calls.values()].filter(({ parent }) => parent === undefined).slice(-scene.pick([2, 40]));
     const repeatable = recent.filter(
@@ -142,19 +149,25 @@ export class Process {
     );
     const earlier = scene.chance(0.25) && repeatable.length > 0 ? scene.pick(repeatable) : undefined;
     const cell = earlier?.cell ?? scene.pick(cells);
-    if (scene.chance(0.18)) return this.call(cell, { isSend: true, id: earlier?.id });
-    const isDirect = this.worker !== undefined && scene.chance(this.worker.owned.includes(cell) ? 0.7 : 0.03);
-    const { outcome } = await this.call(cell, { isDirect, id: earlier?.id });
+    const isSend = scene.chance(0.18);
+    const task: Task = scene.chance(0.02) ? { kind: 'refused', times: isSend ? 2 : 1_000 } : { kind: 'random' };
+    if (isSend) return this.call(cell, { isSend, id: earlier?.id, task });
+    const isDirect = this.worker !== undefined && scene.chance(this.owns(cell) ? 0.7 : 0.03);
+    const { outcome } = await this.call(cell, { isDirect, id: earlier?.id, task });
     // A copy is most likely to be behind just after a call.
     return outcome === 'returned' && scene.chance(0.15) && this.reader.query(cell);
   }
 
-  #write(cell: string): Promise<unknown> {
+  #writeAtRandom(cell: string): Promise<unknown> {
     const scene = this.#scene;
-    const { items, archive } = this.#service.collections(cell);
-    const [collection, prefix] = scene.chance(0.8) ? [items, itemsOf(cell)] : [archive, archiveOf(cell)];
-    const [id, value] = [scene.pick(this.#records.ids), scene.chance(0.25) ? undefined : scene.nextId()];
-    this.#records.outsideWrites.push({ key: prefix + id, value });
+    return this.write(cell, scene.pick(this.#records.ids), scene.chance(0.8) ? 'items' : 'archive', scene.chance(0.25));
+  }
+
+  /** Writes a value of a cell without a call. */
+  write(cell: string, id: string, name: 'items' | 'archive' = 'items', deletes = false): Promise<unknown> {
+    const collection = this.service.collections(cell)[name];
+    const value = deletes ? undefined : this.#scene.nextId();
+    this.#records.outsideWrites.push({ key: (name === 'items' ? itemsOf : archiveOf)(cell) + id, value });
     return (value === undefined ? collection.delete(id) : collection.put(id, value)).catch(this.#afterFault);
   }
 
@@ -165,6 +178,7 @@ export class Process {
       kind: isSend ? 'send' : 'call',
       cell,
       id: id ?? (hasId ? `id${scene.nextId()}` : undefined),
+      process: this.name,
       isDirect,
       task,
       limitMs: limitMs ?? this.#drawLimitMs(),
@@ -194,7 +208,7 @@ export class Process {
     );
     this.pending++;
     try {
-      const target = kind === 'send' ? this.#service.send(cell) : this.#service.at(cell);
+      const target = kind === 'send' ? this.service.send(cell) : this.service.at(cell);
       const result = isDirect
         ? this.worker?.handle(cell, 'act', inputOf(start), { ...limit, id: id as string })
         : target.act(inputOf(start), { ...limit, ...(id !== undefined && { id }) });
@@ -223,11 +237,14 @@ export class Process {
     return abort.signal;
   }
 
-  #hasReason({ kind, run, isDirect, outcome }: Call, error: unknown, isImpatient: boolean): boolean {
+  #hasReason(call: Call, error: unknown, isImpatient: boolean): boolean {
+    const { kind, run, isDirect, outcome } = call;
     const { hasFaults } = this.#scene;
     if (error instanceof MethodError && error.code === CRASHES_OWNER) return hasFaults;
     if (!(error instanceof RpcError)) return run !== undefined;
     if (error.code === Code.resourceExhausted) return this.#records.mayBeFull;
+    if (error.code === Code.notFound || error.code === Code.invalidArgument)
+      return this.#records.calls.values().some((other) => other.task.kind === 'refused' && hasSameId(other, call));
     // Only a stored call can be withdrawn.
     if (outcome === 'unknown' && kind === 'call' && !isDirect && !hasFaults) return false;
     if (error.code === Code.canceled) return isImpatient;

@@ -2,8 +2,9 @@
 
 import { Code, RpcError } from '../../../../src/client/index.js';
 import type { Scene } from '../scene.js';
+import { coinsOf, itemsOf } from './keys.js';
 import type { defineService } from './method.js';
-import { COINS, coinsOf, type Follower, itemsOf, type Records, UNUSED_CELL } from './records.js';
+import { COINS, type Follower, type Records, UNUSED_CELL } from './records.js';
 
 const FOLLOWERS_MAX = 2;
 const OUTAGES: readonly Code[] = [Code.unavailable, Code.deadlineExceeded];

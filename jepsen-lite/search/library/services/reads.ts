@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { Commit, EraChange, Histories } from './history-types.js';
-import { COINS, coinsOf, type Follower, type Records, type Run, type Seen, UNUSED_CELL } from './records.js';
+import { coinsOf } from './keys.js';
+import { COINS, type Follower, type Records, type Run, type Seen, UNUSED_CELL } from './records.js';
 
 /** Whether the keys of `seen` had those values together, at revision `first` or later. */
 function hasHad(history: readonly EraChange[], seen: Seen, first: number): boolean {

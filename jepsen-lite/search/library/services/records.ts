@@ -2,33 +2,21 @@
 
 import type { FinishedCall } from '../../../../src/client/index.js';
 import type { Scene } from '../scene.js';
+import { LONERS, NEIGHBOURS } from './keys.js';
 
-/** The faults of jepsen-lite/nemesis/rules.ts spread the keys of these cells over partitions. */
-export const GROUP = 'cells';
-export const CELLS = ['a', 'b', 'c'];
+const [FIRST, SECOND, THIRD] = NEIGHBOURS;
+/** A seed uses one of these sets of cells. */
+const CELL_SETS = [[FIRST], [FIRST, SECOND], [FIRST, THIRD, LONERS[0]], [FIRST, ...LONERS], [...NEIGHBOURS, LONERS[0]]];
 /** Nobody calls this cell. It is only read. */
 export const UNUSED_CELL = 'unused';
-export const OUTBOX = 'outbox';
 /** Methods move these values between the cells. */
 export const COINS = ['gold', 'silver', 'copper'];
 
 /** The code of the error of a call that is blamed for the end of its owners. */
 export const CRASHES_OWNER = 'HEXKEEP_CRASHES_OWNER';
-/** How long a result is kept, and an idle cell stays in its group. See docs/reference/services.md. */
+/** How long a result is kept, and an idle cell stays in memory. See docs/reference/services.md. */
 export const RESULT_MS = 300_000;
 export const IDLE_MS = 120_000;
-
-export const ownerKeyOf = (cell: string): string => `${GROUP}/${cell}/owner`;
-export const callsOf = (cell: string): string => `${GROUP}/${cell}/owner/calls/act/`;
-export const resultsOf = (cell: string): string => `${GROUP}/${cell}/results/act/`;
-export const resourceKeyOf = (cell: string): string => `${GROUP}/.group/resources/${cell}`;
-export const itemsOf = (cell: string): string => `${GROUP}/${cell}/owner/state/items/`;
-export const archiveOf = (cell: string): string => `${GROUP}/${cell}/stored/archive/`;
-export const coinsOf = (cell: string): string => `${GROUP}/${cell}/owner/state/coins/`;
-export const sendsOf = (cell: string): string => `${GROUP}/${cell}/owner/sends/act/`;
-export const timersOf = (cell: string): string => `${GROUP}/${cell}/owner/timers/`;
-/** A run that leaves no result writes its number under this prefix, so that the history shows its commit. */
-export const receiptsOf = (cell: string): string => `${GROUP}/${cell}/receipts/`;
 
 export interface Scan {
   readonly kind: 'scan';
@@ -53,7 +41,7 @@ export type Step =
 
 /** A send of a method to a cell, or a timer of its own cell. */
 export type Outgoing = { readonly task: Task } & (
-  | { readonly cell: string }
+  | { readonly cell: string; readonly paddingBytes?: number }
   | { readonly name: string; readonly delayMs: number }
 );
 
@@ -62,6 +50,12 @@ export type Task =
   | { readonly kind: 'random' }
   /** It takes this long, and touches no key. */
   | { readonly kind: 'slow'; readonly ms: number }
+  /** It reads this key, and takes so long afterwards. */
+  | { readonly kind: 'read'; readonly key: string; readonly ms: number }
+  /** The server refuses the commits of its first runs. */
+  | { readonly kind: 'refused'; readonly times: number }
+  /** It cancels these timers. */
+  | { readonly kind: 'cancel'; readonly names: readonly string[] }
   /** It deletes a value, which a full store must allow. */
   | { readonly kind: 'free' }
   /** It makes these sends and timers. */
@@ -70,7 +64,7 @@ export type Task =
   | { readonly kind: 'peek' }
   /** Its first runs throw. */
   | { readonly kind: 'fail'; readonly times: number }
-  /** It ends its process. */
+  /** It ends its process, until an operator has requeued it. */
   | { readonly kind: 'crash' };
 
 /**
@@ -82,8 +76,10 @@ export interface Call {
   readonly cell: string;
   /** An ID that the library has generated is undefined until the history has the call. For a send, it stays undefined. */
   id: string | undefined;
-  /** The name of a timer, or the end of the key of a send once the history has it. */
+  /** The name of a timer, or the ID or the stamp of a send once the history has it. */
   name?: string;
+  /** The process that has made this call or send. */
+  readonly process?: string;
   /** The run that has made this send or timer. */
   readonly parent?: Run;
   /** A timer must not run before this time of the scene. */
@@ -149,8 +145,11 @@ export class Records {
   readonly reports: Report[] = [];
   readonly queries: Query[] = [];
   readonly followers: Follower[] = [];
-  /** The sends and timers that an operator has deleted. */
+  /** The dead letters that an operator has deleted, and those that it has retried. */
   readonly discarded = new Set<Call>();
+  readonly requeued = new Set<Call>();
+  /** The names of the workers that own the lanes at the end of the history, by their owner keys. */
+  readonly owners = new Map<string, string>();
   /** The writes without a call, whatever their outcome. */
   readonly outsideWrites: { readonly key: string; readonly value: number | undefined }[] = [];
   /** The history has every write that was acknowledged before `start`. The old members are gone at `end`. */
@@ -163,12 +162,15 @@ export class Records {
   /** Once this is set, no response is lost, and no random step throws, hangs or sends. */
   isCalm = false;
   readonly hasLargeCalls: boolean;
+  /** The budget of each worker for its cells. */
+  readonly memoryBytes: number | undefined;
   readonly #scene: Scene;
 
-  constructor(scene: Scene, hasLargeCalls: boolean) {
+  constructor(scene: Scene, { hasLargeCalls, memoryBytes }: Pick<Records, 'hasLargeCalls' | 'memoryBytes'>) {
     this.#scene = scene;
     this.hasLargeCalls = hasLargeCalls;
-    this.cells = CELLS.slice(scene.random.below(CELLS.length));
+    this.memoryBytes = memoryBytes;
+    this.cells = scene.pick(CELL_SETS);
     // A query reads up to 64 values from the store, and more from a copy.
     this.ids = Array.from({ length: hasLargeCalls ? 200 : scene.pick([2, 6, 6, 48, 66]) }, (_, i) => `k${i}`);
   }

@@ -3,13 +3,14 @@
 import assert from 'node:assert/strict';
 import { Code, RpcError } from '../../../../src/client/index.js';
 import type { Commit, EraChange } from './history-types.js';
-import { type Call, hasSameId, ownerKeyOf, type Records, type Report, type Run } from './records.js';
+import { ownerKeyOf } from './keys.js';
+import { type Call, hasSameId, type Records, type Report, type Run } from './records.js';
 
 /** It may have withdrawn its call, or left it to expire. Another call with its ID may still have got it a result. */
 const mayHaveGivenUp = ({ outcome, startMs, endMs, limitMs }: Call): boolean =>
   outcome === 'unknown' || Math.round(endMs - startMs) >= limitMs;
 
-/** A timer is reported by its name, and a send without an ID by the end of its key. */
+/** A timer is reported by its name, and a send without an ID by its stamp. */
 const isAbout = (report: Report, call: Call): boolean =>
   hasSameId(call, report) || (call.kind === report.kind && call.cell === report.cell && call.name === report.id);
 
@@ -39,7 +40,7 @@ function checkReport(records: Records, commits: ReadonlyMap<Run, Commit>, report
   assert(thrower === undefined || commits.has(thrower), `${what}, which it has not committed`);
 }
 
-/** An owner that still has its cell has reported each call that it has committed, with all its runs. */
+/** An owner that still has its lane has reported each call that it has committed, with all its runs. */
 function checkCompleteness(
   records: Records,
   commits: ReadonlyMap<Run, Commit>,

@@ -10,20 +10,24 @@ import { SimCluster } from '../../../sim/cluster.js';
 import type { SeedResult } from '../../types.js';
 import { changePassword, injectFault } from '../faults.js';
 import { Scene } from '../scene.js';
+import { buildBacklog } from './backlog.js';
 import { checkCommits } from './commits.js';
 import { checkCrashes } from './crashes.js';
 import { crashingCall } from './episodes/crash.js';
 import { expectDeliveries, failingSends } from './episodes/deliveries.js';
 import { fullQuota, fullStore, overQuota, STORE_BYTES } from './episodes/full.js';
 import { busyCell, overloadedCell } from './episodes/load.js';
+import { troubledNeighbour } from './episodes/neighbours.js';
 import { expectCurrentReads } from './episodes/reading.js';
 import { expiringResults, idleCells } from './episodes/silence.js';
 import type { Stage } from './episodes/stage.js';
+import { expectNoLeftovers } from './episodes/tidying.js';
 import { Fleet } from './fleet.js';
+import { coinsOf, GROUP, itemsOf, lanePrefixOf } from './keys.js';
 import { checkOutcomes } from './outcomes.js';
 import type { Process } from './process.js';
 import { checkFollowers, checkQueries } from './reads.js';
-import { COINS, coinsOf, GROUP, itemsOf, Records } from './records.js';
+import { COINS, Records } from './records.js';
 import { checkReports } from './reports.js';
 import { Timeline } from './timeline.js';
 
@@ -35,13 +39,14 @@ const PUTS_MAX = 128;
 
 /** Each episode with its share of the seeds, and the rounds before it. A costly episode has fewer. */
 const EPISODES = {
-  none: { share: 0.18, rounds: 6, run: async () => {} },
+  none: { share: 0.16, rounds: 6, run: async () => {} },
+  troubledNeighbour: { share: 0.1, rounds: 3, run: troubledNeighbour },
   failingSends: { share: 0.06, rounds: 4, run: failingSends },
   busyCell: { share: 0.1, rounds: 4, run: busyCell },
   overloadedCell: { share: 0.12, rounds: 2, run: overloadedCell },
   crashingCall: { share: 0.18, rounds: 4, run: crashingCall },
-  idleCells: { share: 0.12, rounds: 3, run: idleCells },
-  expiringResults: { share: 0.08, rounds: 3, run: expiringResults },
+  idleCells: { share: 0.07, rounds: 3, run: idleCells },
+  expiringResults: { share: 0.05, rounds: 3, run: expiringResults },
   fullQuota: { share: 0.08, rounds: 3, run: fullQuota },
   fullStore: { share: 0.08, rounds: 3, run: fullStore },
 } satisfies Record<string, { share: number; rounds: number; run: (stage: Stage) => Promise<void> }>;
@@ -54,6 +59,10 @@ interface Plan {
   readonly hasFaults: boolean;
   readonly hasUsers: boolean;
   readonly hasLargeCalls: boolean;
+  /** With a tiny budget, a worker evicts each cell after its use. */
+  readonly memoryBytes: number | undefined;
+  /** This round, if there is one, begins with a backlog of sends. */
+  readonly backlogRound: number;
 }
 
 /** `point` lies between 0 and 1. */
@@ -78,6 +87,8 @@ function planOf(seed: number): Plan {
     hasFaults: random.float() < 0.85 || episode === 'crashingCall',
     hasUsers: random.float() < 0.3,
     hasLargeCalls: random.float() < 0.12,
+    memoryBytes: [1, 1, 4_000][random.below(8)],
+    backlogRound: random.below(10),
   };
 }
 
@@ -87,9 +98,9 @@ class Rounds {
   readonly #timeline: Timeline;
   readonly #fleet: Fleet;
 
-  constructor(scene: Scene, { hasLargeCalls }: Plan) {
+  constructor(scene: Scene, plan: Plan) {
     this.#scene = scene;
-    this.#records = new Records(scene, hasLargeCalls);
+    this.#records = new Records(scene, plan);
     this.#timeline = new Timeline(scene, this.#records);
     this.#fleet = new Fleet(scene, this.#records);
   }
@@ -98,15 +109,16 @@ class Rounds {
     return { scene: this.#scene, records: this.#records, fleet: this.#fleet, timeline: this.#timeline };
   }
 
-  async run(episode: Episode): Promise<void> {
+  async run({ episode, backlogRound }: Plan): Promise<void> {
     const { scene, records, fleet } = this.#stage;
     for (const cell of records.cells) await this.#fill(records.ids.map((id) => itemsOf(cell) + id));
     await this.#fill(COINS.map((coin) => coinsOf(scene.pick(records.cells)) + coin));
     for (let count = scene.pick([2, 2, 3]); count > 0; count--) await fleet.start();
     for (let round = 0; round < EPISODES[episode].rounds; round++) {
       scene.enter(`round ${round}`);
+      const backlog = round === backlogRound && buildBacklog(this.#stage).catch(scene.report);
       await this.#burst(scene.random.below(STEPS_PER_BURST));
-      await Promise.all([this.#burst(), this.#disturb()]);
+      await Promise.all([this.#burst(), this.#disturb(), backlog]);
       if (scene.chance(0.7)) await fleet.untilIdle();
     }
     scene.enter('the recovery');
@@ -117,6 +129,7 @@ class Rounds {
     scene.enter(episode);
     scene.trace?.(`episode: ${episode}`);
     await EPISODES[episode].run(this.#stage);
+    if (episode !== 'fullStore') await expectNoLeftovers(this.#stage);
     await this.#check();
   }
 
@@ -161,7 +174,7 @@ class Rounds {
   async #disturb(): Promise<void> {
     const [scene, timeline] = [this.#scene, this.#timeline];
     const { all } = this.#fleet;
-    const owners = all.filter(({ worker }) => worker?.owned.length);
+    const owners = all.filter((process) => this.#records.cells.some((cell) => process.owns(cell)));
     const victim = scene.pick([...all, ...owners, ...owners]);
     const planned = {
       move: () => victim.rejoin(),
@@ -190,7 +203,7 @@ class Rounds {
       ...(scene.hasUsers && { password: () => Promise.all([changePassword(scene), this.#burst()]) }),
       ...(scene.cluster.partitions > 1 && {
         split: () => this.#moveKeys(moveSlots),
-        reroute: () => this.#moveKeys(changeRules),
+        reroute: () => this.#moveKeys((cluster, random) => changeRules(cluster, random, [this.#drawRule()])),
       }),
     };
     const [name, disturb] = scene.pick(Object.entries({ ...planned, ...(scene.hasFaults && faults) }));
@@ -205,6 +218,12 @@ class Rounds {
     await client.lease
       .revoke(worker.lease)
       .catch((error: unknown) => errors.leaseNotFound.is(error) || Promise.reject(error));
+  }
+
+  /** The prefix of a routing rule that spreads the lanes over partitions, or the keys of one lane. */
+  #drawRule(): string {
+    const scene = this.#scene;
+    return scene.namespace + (scene.chance(0.7) ? `${GROUP}/` : lanePrefixOf(scene.pick(this.#records.cells)));
   }
 
   async #moveKeys(start: typeof moveSlots): Promise<void> {
@@ -229,7 +248,7 @@ export async function runServiceSeed(seed: number, trace?: (line: string) => voi
   try {
     await cluster.startAll();
     if (plan.hasUsers) await enableAuthentication(cluster);
-    return await scene.drive(new Rounds(scene, plan).run(episode), STUCK_MS);
+    return await scene.drive(new Rounds(scene, plan).run(plan), STUCK_MS);
   } finally {
     isOver = true;
     cluster.closeClients();

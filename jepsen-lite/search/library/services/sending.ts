@@ -2,6 +2,7 @@
 
 import type { Scene } from '../scene.js';
 import type { Context } from './collections.js';
+import type { Input } from './inputs.js';
 import type { Outgoing, Records, Run } from './records.js';
 
 /** No seed lasts long enough for such a timer. Node.js cannot wait so long in one step. */
@@ -13,7 +14,7 @@ const DELAYS_MS = [0, 0, 3, 10, 30, 100, 1_500, DISTANT_MS];
 const DEPTH_MAX = 2;
 const RANDOM = { kind: 'random' } as const;
 
-type Act = (context: Context, input: number) => Promise<number>;
+type Act = (context: Context, input: Input) => Promise<number>;
 
 const depthOf = ({ call }: Run): number => (call.parent === undefined ? 0 : 1 + depthOf(call.parent));
 
@@ -45,17 +46,21 @@ export class Sending {
       const delayMs = scene.pick(DELAYS_MS);
       // Two timers that are due together share a commit, in which the first may cancel or replace the second.
       for (const one of scene.chance(0.3) ? TIMER_NAMES : [name]) this.add({ name: one, delayMs, task: RANDOM });
-    } else if (kind === 'cancel') {
-      timers.cancel(name);
-      steps.push({ kind, name });
-    } else steps.push({ kind: 'has', name, isSet: timers.has(name) });
+    } else if (kind === 'cancel') this.cancel(name);
+    else steps.push({ kind: 'has', name, isSet: timers.has(name) });
+  }
+
+  cancel(name: string): void {
+    this.#context.timers.cancel(name);
+    this.#run.steps.push({ kind: 'cancel', name });
   }
 
   add(outgoing: Outgoing): void {
     const [context, parent, { task }] = [this.#context, this.#run, outgoing];
     if ('cell' in outgoing) {
       const { start } = this.#records.begin({ kind: 'send', cell: outgoing.cell, task, parent });
-      context.send(outgoing.cell, this.#act, start);
+      const { cell, paddingBytes } = outgoing;
+      context.send(cell, this.#act, paddingBytes ? [start, '.'.repeat(paddingBytes)] : start);
       parent.steps.push({ kind: 'send', value: start });
       return;
     }

@@ -5,7 +5,8 @@ import assert from 'node:assert/strict';
 import { INHERITING_OWNERS_MAX } from './crashes.js';
 import type { EraChange } from './history-types.js';
 import { type Input, startOf } from './inputs.js';
-import { type Call, hasSameId, ownerKeyOf, type Records, type Run, sendsOf, timersOf } from './records.js';
+import { type KeyKind, markerOf, ownerKeyOf } from './keys.js';
+import { type Call, hasSameId, type Records, type Run } from './records.js';
 
 /** See docs/reference/services.md. */
 const ATTEMPTS_MAX = 12;
@@ -13,7 +14,10 @@ const RETRY_MS_MIN = 500;
 /** The sum of two times may be rounded. */
 const ROUNDING_MS = 0.01;
 
-export const isSendKey = (key: string): boolean => /\/owner\/(sends|timers)\//.test(key);
+const SEND_KINDS: readonly KeyKind[] = ['send', 'retry', 'timer', 'dead send', 'dead timer'];
+
+/** Whether it is the change of a send, a timer or a dead letter. */
+export const isSend = ({ meaning }: EraChange): boolean => meaning !== undefined && SEND_KINDS.includes(meaning.kind);
 
 /** The stored value of a send or a timer. Its `dueMs` counts from 1970. */
 export interface SendRecord {
@@ -21,21 +25,23 @@ export interface SendRecord {
   readonly dueMs?: number;
   readonly failures?: number;
   readonly error?: string;
-  readonly failed?: true;
 }
 
 export interface StoredSend {
   readonly key: string;
   readonly call: Call;
   readonly record: SendRecord;
+  readonly isDead: boolean;
 }
 
-export function storedSendOf({ calls }: Records, key: string, value: string): StoredSend {
-  const record: SendRecord = JSON.parse(value);
+export function storedSendOf({ calls }: Records, { key, value, meaning }: EraChange): StoredSend {
+  const record: SendRecord = JSON.parse(value as string);
   const call = calls.get(startOf(record.input));
-  assert(call !== undefined && call.kind !== 'call', `nobody has sent ${key} = ${value}`);
-  assert.equal(key, (call.kind === 'send' ? sendsOf : timersOf)(call.cell) + call.name);
-  return { key, call, record };
+  assert(call !== undefined && meaning !== undefined, `nobody has sent ${key}`);
+  const kind = meaning.kind.endsWith('timer') ? 'timer' : 'send';
+  const isInPlace = kind === call.kind && meaning.cell === call.cell && meaning.name === (call.id ?? call.name);
+  assert(isInPlace, `${titleOf(call)} is stored under ${key}`);
+  return { key, call, record, isDead: meaning.kind.startsWith('dead') };
 }
 
 interface Revision {
@@ -49,18 +55,27 @@ interface Revision {
 
 const titleOf = ({ kind, start, cell }: Call): string => `${kind} ${start} of ${cell}`;
 
+/** Whether `earlier` must run before the send `call`, unless it fails: both are from one cell, or from a process that has awaited it. */
+function isAhead(earlier: Call, call: Call): boolean {
+  if (earlier.kind !== 'send' || earlier.cell !== call.cell) return false;
+  if (call.parent !== undefined)
+    return earlier.parent?.call.cell === call.parent.call.cell && earlier.start < call.start;
+  return earlier.process === call.process && earlier.outcome === 'returned' && earlier.end < call.start;
+}
+
 export class SendReplay {
   /** The model: what the store must have. */
   waiting = new Set<Call>();
   readonly #records: Records;
   readonly #stored = new Map<string, StoredSend>();
-  /** The latest record of each call that has ever been stored. */
-  readonly #latest = new Map<Call, SendRecord>();
+  readonly #markers = new Set<string>();
+  /** The latest form of each call that has ever been stored. */
+  readonly #latest = new Map<Call, StoredSend>();
   /** The calls of any kind that have taken effect. */
   readonly #effective = new Set<Call>();
   /** The latest run of each call that has thrown and been committed. */
   readonly #lastFailure = new Map<Call, Run>();
-  /** How many owners of its cell have ended while each call has waited. */
+  /** How many owners of its lane have ended while each call has waited. */
   readonly #endedOwners = new Map<Call, number>();
 
   constructor(records: Records) {
@@ -68,13 +83,18 @@ export class SendReplay {
   }
 
   apply({ revision, changes, runs, hasSucceeded }: Revision): void {
-    const gaveUpBefore = new Set([...this.waiting].filter((call) => this.#latest.get(call)?.failed === true));
-    for (const change of changes) this.#follow(change, runs.length > 0);
+    for (const change of changes) this.#countEndedOwner(change);
+    if (runs.length === 0 && !changes.some((change) => isSend(change) || change.meaning?.kind === 'marker')) return;
+    const gaveUpBefore = new Set(this.waiting.values().filter((call) => this.#latest.get(call)?.isDead));
+    const storedBefore = new Set(this.#stored.values().map(({ call }) => call));
+    for (const change of changes) this.#follow(change, storedBefore);
     for (const { run, hasThrown } of runs) {
       assert(!gaveUpBefore.has(run.call), `${titleOf(run.call)} has run after it had failed for good`);
       this.#replay(run, hasThrown, gaveUpBefore);
     }
     const stored = new Set(Array.from(this.#stored.values(), ({ call }) => call));
+    assert(stored.size === this.#stored.size, `revision ${revision} has one send or timer under two keys`);
+    this.#checkMarkers(revision, stored);
     for (const call of stored)
       assert(
         this.waiting.has(call),
@@ -88,28 +108,44 @@ export class SendReplay {
     }
   }
 
-  /** Follows one change of the store. */
-  #follow({ key, value, revision }: EraChange, hasRuns: boolean): void {
-    for (const call of value === undefined ? this.waiting : [])
+  #countEndedOwner({ key, value }: EraChange): void {
+    for (const call of value === undefined && key.endsWith('/owner') ? this.waiting : [])
       if (key === ownerKeyOf(call.cell)) this.#endedOwners.set(call, (this.#endedOwners.get(call) ?? 0) + 1);
-    if (!isSendKey(key)) return;
+  }
+
+  /** Follows one change of the store. */
+  #follow(change: EraChange, storedBefore: ReadonlySet<Call>): void {
+    const { key, value, revision, meaning } = change;
+    if (meaning?.kind === 'marker') this.#markers[value === undefined ? 'delete' : 'add'](key);
+    if (!isSend(change)) return;
     if (value === undefined) return void this.#stored.delete(key);
-    const send = storedSendOf(this.#records, key, value);
-    const { call, record } = send;
-    if (this.#stored.get(key)?.call === call) this.#checkFailure(send);
-    else {
-      assert(!this.#latest.has(call), `revision ${revision} stores ${titleOf(call)} for the second time`);
-      if (call.parent === undefined && !hasRuns) this.waiting.add(call);
-    }
+    const send = storedSendOf(this.#records, change);
+    const { call } = send;
+    const previous = this.#latest.get(call);
+    if (previous !== undefined) {
+      assert(storedBefore.has(call), `revision ${revision} stores ${titleOf(call)} for the second time`);
+      this.#checkRewrite(previous, send);
+    } else if (call.parent === undefined) this.waiting.add(call);
     this.#stored.set(key, send);
-    this.#latest.set(call, record);
+    this.#latest.set(call, send);
   }
 
   /** A send or a timer is rewritten only to count a failure. It is given up only after its attempts, or for ending its owners. */
-  #checkFailure({ call, record: { failures = 0, failed, error } }: StoredSend): void {
-    assert.equal(failures, (this.#latest.get(call)?.failures ?? 0) + 1, `${titleOf(call)} miscounts its failures`);
+  #checkRewrite(previous: StoredSend, { call, isDead, record: { failures = 0, error } }: StoredSend): void {
+    if (previous.isDead) {
+      const isRequeued = this.#records.requeued.has(call) && !isDead && failures === 0;
+      return assert(isRequeued, `${titleOf(call)} was rewritten after it had failed for good`);
+    }
+    assert.equal(failures, (previous.record.failures ?? 0) + 1, `${titleOf(call)} miscounts its failures`);
     const isBlamed = error?.includes('keep ending') && (this.#endedOwners.get(call) ?? 0) >= INHERITING_OWNERS_MAX;
-    assert(!failed || isBlamed || failures >= ATTEMPTS_MAX, `${titleOf(call)} is not retried after: ${error}`);
+    assert(!isDead || isBlamed || failures >= ATTEMPTS_MAX, `${titleOf(call)} is not retried after: ${error}`);
+  }
+
+  /** Exactly the stored sends with a chosen ID have a marker, and no two share one. */
+  #checkMarkers(revision: number, stored: ReadonlySet<Call>): void {
+    const expected = [...stored].flatMap(({ cell, id }) => (id === undefined ? [] : markerOf(cell, id))).sort();
+    const actual = [...this.#markers].sort();
+    assert(`${actual}` === `${expected}`, `revision ${revision} has the markers [${actual}] instead of [${expected}]`);
   }
 
   #replay(run: Run, hasThrown: boolean, gaveUpBefore: ReadonlySet<Call>): void {
@@ -129,7 +165,7 @@ export class SendReplay {
         const timer = timerOf(step.name);
         const isSet = timer !== undefined && !gaveUpBefore.has(timer);
         // This commit may give the timer up before the run, or after it.
-        const isUncertain = isSet && this.#latest.get(timer)?.failed === true;
+        const isUncertain = isSet && this.#latest.get(timer)?.isDead === true;
         assert(
           isUncertain || step.isSet === isSet,
           `run ${run.number} was told that ${step.name} is set: ${step.isSet}`,
@@ -149,17 +185,11 @@ export class SendReplay {
     assert(earlyMs < ROUNDING_MS, `${what}, ${earlyMs} ms early`);
     const pauseMs = startMs - (this.#lastFailure.get(call)?.startMs ?? Number.NEGATIVE_INFINITY);
     assert(pauseMs >= RETRY_MS_MIN, `${what}, only ${pauseMs} ms after its failure`);
-    const source = call.kind === 'send' ? call.parent?.call.cell : undefined;
-    if (source === undefined) return;
-    const passed = [...this.waiting].find(
-      (other) =>
-        other.kind === 'send' &&
-        other.cell === call.cell &&
-        other.parent?.call.cell === source &&
-        other.start < call.start &&
-        this.#latest.get(other)?.failures === undefined,
-    );
-    assert(passed === undefined, `${what}, before send ${passed?.start} from the same cell, which has not failed`);
+    if (call.kind !== 'send') return;
+    const isInLine = (other: Call): boolean =>
+      this.#latest.get(other)?.record.failures === undefined && !this.#records.requeued.has(other);
+    const passed = this.waiting.values().find((other) => isAhead(other, call) && isInLine(other));
+    assert(passed === undefined, `${what}, before send ${passed?.start} from the same source, which has not failed`);
   }
 
   /** Checks what the processes were told about their sends, at the end of the history after `era` restores. */

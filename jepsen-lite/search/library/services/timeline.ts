@@ -9,7 +9,8 @@ import { changeOf } from '../history.js';
 import type { Scene } from '../scene.js';
 import type { EraChange } from './history-types.js';
 import { startOf } from './inputs.js';
-import { type Call, callsOf, type Records, sendsOf } from './records.js';
+import { meaningOf } from './keys.js';
+import type { Call, Records } from './records.js';
 
 const TRACED_CHARS_MAX = 500;
 
@@ -47,18 +48,23 @@ export class Timeline {
     for await (const { events } of this.keys.watch.prefix('', { startRevision })) {
       for (const change of events.map(changeOf)) {
         this.#scene.trace?.(`revision ${change.revision}: ${change.key} = ${change.value?.slice(0, TRACED_CHARS_MAX)}`);
-        history.push({ ...change, era, atMs: this.#scene.nowMs });
+        const recorded = { ...change, era, atMs: this.#scene.nowMs, meaning: meaningOf(change.key) };
+        history.push(recorded);
         this.#records.revision = change.revision;
-        if (change.value !== undefined && /\/owner\/(calls|sends)\//.test(change.key))
-          this.#learnId(change.key, change.value);
+        this.#learnFrom(recorded);
       }
     }
   }
 
-  #learnId(key: string, json: string): void {
-    const call = this.#records.calls.get(startOf(JSON.parse(json).input)) as Call;
-    if (call.kind === 'call') call.id ??= key.slice(callsOf(call.cell).length);
-    else call.name = key.slice(sendsOf(call.cell).length);
+  /** Notes the owners of the lanes, and the IDs that the library has generated. */
+  #learnFrom({ key, value, meaning }: EraChange): void {
+    const { owners, calls } = this.#records;
+    if (value === undefined) return void owners.delete(key);
+    if (key.endsWith('/owner')) owners.set(key, value);
+    if (meaning?.kind !== 'call' && meaning?.kind !== 'send') return;
+    const call = calls.get(startOf(JSON.parse(value).input)) as Call;
+    if (call.kind === 'call') call.id ??= meaning.name;
+    else call.name = meaning.name;
   }
 
   /** The keys that exist at the end of the history, with their last changes. */
@@ -99,6 +105,8 @@ export class Timeline {
     this.client = this.#connect();
     const kept = this.history.filter((change) => change.revision <= revision);
     this.#records.revision = revision;
+    this.#records.owners.clear();
+    for (const change of kept) this.#learnFrom(change);
     this.#record(kept, revision + bumpRevision + 1).catch(scene.report);
     await this.catchUp();
   }

@@ -4,10 +4,11 @@ import assert from 'node:assert/strict';
 import { MethodError } from '../../../../../src/client/index.js';
 import { INHERITING_OWNERS_MAX } from '../crashes.js';
 import { type Call, CRASHES_OWNER } from '../records.js';
-import { sendBy, waitingOf } from './deliveries.js';
+import { expectRun, sendBy, waitingOf } from './deliveries.js';
 import { expectResult, type Stage } from './stage.js';
 
 const PATIENCE_MS = 50_000;
+const REQUEUED_MS_MAX = 2_000;
 const CRASH = { kind: 'crash' } as const;
 
 /** Repeats a direct call on each new owner, as a router does. */
@@ -20,13 +21,19 @@ async function route({ scene, fleet }: Stage, cell: string, expectBound: () => v
   }
 }
 
-/** A send or a timer has no caller, so it must stay in the store with the error. */
+/** A send or a timer has no caller, so it must become a dead letter. It runs once an operator requeues it. */
 async function crashWithoutCaller(stage: Stage, cell: string, expectBound: () => void): Promise<void> {
-  await sendBy(stage, stage.scene.pick(['process', 'method', 'timer']), cell, CRASH);
-  await stage.scene.until(() => {
+  const { scene, records, fleet } = stage;
+  const call = await sendBy(stage, scene.pick(['process', 'method', 'timer']), cell, CRASH);
+  await scene.until(() => {
     expectBound();
-    return waitingOf(stage).some(({ call, record }) => call.task === CRASH && record.failed === true);
+    return waitingOf(stage).some((send) => send.call === call && send.isDead);
   });
+  if (scene.chance(0.3)) return;
+  records.requeued.add(call);
+  const id = call.kind === 'timer' ? `timers/${call.name}` : `sends/act/${call.name}`;
+  assert(await fleet.caller.service.requeue(cell, id), `the dead letter ${id} was not requeued`);
+  await expectRun(stage, call, scene.nowMs - (call.dueMs ?? call.startMs) + REQUEUED_MS_MAX);
 }
 
 export async function crashingCall(stage: Stage): Promise<void> {

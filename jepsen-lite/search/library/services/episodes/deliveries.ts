@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import type { Call, Task } from '../records.js';
 import { DISTANT_MS } from '../sending.js';
-import { isSendKey, type StoredSend, storedSendOf } from '../sends.js';
+import { isSend, type StoredSend, storedSendOf } from '../sends.js';
 import { expectResult, type Stage } from './stage.js';
 
 /** The cell whose method sends to the others in an episode. No random step uses it. */
 export const RELAY_CELL = 'relay';
-/** After the faults, an owner may still back off, or its cell may move. */
+/** After the faults, an owner may still back off, or its lane may move. */
 const LATE_MS_MAX = 10_000;
 const PROMPT_MS_MAX = 400;
 /** The pauses after the first two failures together. */
@@ -16,9 +16,7 @@ const TWO_RETRIES_MS_MAX = 3_000;
 
 /** The sends and timers at the end of the history. */
 export function waitingOf({ records, timeline }: Stage): StoredSend[] {
-  return [...timeline.present().values()].flatMap(({ key, value }) =>
-    isSendKey(key) ? storedSendOf(records, key, value as string) : [],
-  );
+  return [...timeline.present().values()].filter(isSend).map((change) => storedSendOf(records, change));
 }
 
 /** Resolves when all sends and timers have run, except for the distant ones and those that have failed for good. */
@@ -28,21 +26,13 @@ export async function expectDeliveries(stage: Stage): Promise<void> {
   await timeline.catchUp();
   await scene.until(() => {
     scene.enter('the deliveries');
-    const left = waitingOf(stage).filter(({ call, record }) => !record.failed && (call.dueMs ?? 0) < DISTANT_MS);
+    const left = waitingOf(stage).filter(({ call, isDead }) => !isDead && (call.dueMs ?? 0) < DISTANT_MS);
     for (const { call, record } of left) {
       const dueMs = Math.max(beganMs, (record.dueMs ?? 0) - scene.cluster.world.epochMs);
       assert(scene.nowMs < dueMs + LATE_MS_MAX, `${call.kind} ${call.start} of ${call.cell} does not run`);
     }
     return left.length === 0;
   });
-}
-
-/** Deletes all sends and timers, as an operator does. */
-export async function discardAll(stage: Stage): Promise<void> {
-  for (const { key, call } of waitingOf(stage)) {
-    stage.records.discarded.add(call);
-    await stage.timeline.keys.kv.delete(key);
-  }
 }
 
 /** Has `task` run in `cell` without a caller. Resolves to its send or timer, once that is stored. */

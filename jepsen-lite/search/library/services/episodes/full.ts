@@ -5,7 +5,8 @@ import { LimitsService } from '../../../../../proto/gen/hexkeep.js';
 import { KVService, SpaceReserve } from '../../../../../proto/gen/rpc.js';
 import { Code, op, RpcError } from '../../../../../src/client/index.js';
 import { isOutOfSpace } from '../../../../../src/client/recipes/shared/full-store.js';
-import { type Call, GROUP } from '../records.js';
+import { GROUP } from '../keys.js';
+import type { Call } from '../records.js';
 import { expectDeliveries } from './deliveries.js';
 import { expectResult, type Stage } from './stage.js';
 

@@ -76,7 +76,7 @@ export async function overloadedCell(stage: Stage): Promise<void> {
   );
 
   const later = await stream(3 * task.ms, RECOVERY_MS);
-  // A direct call fails if its cell moves, as the balancer may decide after such a load.
+  // A direct call fails if its lane moves, as the balancer may decide after such a load.
   for (const call of later) if (!call.isDirect) expectResult(call, limitMs, 'after an overload');
   expectOrder(later, task.ms);
   await expectDeliveries(stage);

@@ -38,9 +38,13 @@ export async function expectCurrentReads({ scene, records, fleet, timeline }: St
   const before = await timeline.catchUp();
   await Promise.all(fleet.all.map(({ reader }) => reader.query(scene.pick(records.cells), 'must succeed')));
   await timeline.catchUp();
-  // Meanwhile cells may move, and workers report their load.
+  // Meanwhile lanes may move, workers report their load, and owners move the wake-ups that have come.
   const written = timeline.history.find(
-    ({ key, revision, value }) => revision > before && value !== undefined && !/^mark$|\/\.group\/|\/owner$/.test(key),
+    ({ key, revision, value, meaning }) =>
+      revision > before &&
+      value !== undefined &&
+      !meaning?.kind.startsWith('wake') &&
+      !/^mark$|\/\.group\/|\/owner$/.test(key),
   );
   assert(written === undefined, `${written?.key} was written while there were only queries`);
 }
