@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import type { Change } from '../history.js';
 import type { Commit, EraChange, Histories } from './history-types.js';
 import { callsOf, OUTBOX, ownerKeyOf, resultOf } from './keys.js';
+import { OLD_PROCESS } from './migration/old-keys.js';
 import { checkCoins, checkPeek } from './reads.js';
 import { CRASHES_OWNER, RESULT_MS, type Records, type Run, type Scan } from './records.js';
 import { isSend, SendReplay } from './sends.js';
@@ -83,7 +84,8 @@ class Replay {
       if (value === undefined) this.#delete(change);
       else this.#store.set(key, { value, createRevision: this.#store.get(key)?.createRevision ?? revision });
     }
-    if (runs.length > 0) checkCoins(this.#records, revision, (key) => this.#store.has(key));
+    if (runs.some(({ worker }) => worker !== OLD_PROCESS))
+      checkCoins(this.#records, revision, (key) => this.#store.has(key));
   }
 
   #delete({ key, revision, atMs }: EraChange): void {
@@ -121,7 +123,7 @@ class Replay {
     const { cell } = run.call;
     const owner = this.#store.get(ownerKeyOf(cell));
     assert(
-      owner?.value === run.worker && owner.createRevision === run.token,
+      run.worker === OLD_PROCESS || (owner?.value === run.worker && owner.createRevision === run.token),
       `${run.worker} has committed revision ${revision} after it had lost the lane of ${cell}`,
     );
     assert(era === run.era, `run ${run.number} began before a restore, and was committed after it`);

@@ -59,6 +59,8 @@ export interface Meaning {
   readonly name: string;
   /** The time of a wake-up. */
   readonly ms: number;
+  /** It is a key of 0.6.0. */
+  readonly isOld?: true;
 }
 
 /** Returns undefined for the values of collections, and for all keys outside the lanes. */

@@ -1,6 +1,6 @@
 // The service under test. Its method takes random steps, and records what it has read and written.
 
-import { type Keys, op, type StmAttempt } from '../../../../src/client/index.js';
+import { type Keys, op, type StmAttempt, textOf } from '../../../../src/client/index.js';
 import type { Scene } from '../scene.js';
 import { type Collections, type Context, type LookContext, state, stored } from './collections.js';
 import { type Input, startOf } from './inputs.js';
@@ -89,12 +89,9 @@ function addRefusedWrite(scene: Scene, { tx, cell }: Context): void {
 }
 
 async function read({ tx, cell, items }: Context, key: string): Promise<Step> {
-  const isOwn = key.startsWith(itemsOf(cell));
-  return {
-    kind: 'read',
-    key,
-    value: isOwn ? items.get(key.slice(itemsOf(cell).length)) : await tx.getJson<number>(key),
-  };
+  if (key.startsWith(itemsOf(cell))) return { kind: 'read', key, value: items.get(key.slice(itemsOf(cell).length)) };
+  const bytes = await tx.get(key);
+  return { kind: 'read', key, value: bytes && Number(textOf(bytes)) };
 }
 
 export function defineService(scene: Scene, records: Records, keys: Keys, place: Place) {

@@ -24,6 +24,7 @@ import type { Stage } from './episodes/stage.js';
 import { expectNoLeftovers } from './episodes/tidying.js';
 import { Fleet } from './fleet.js';
 import { coinsOf, GROUP, itemsOf, lanePrefixOf } from './keys.js';
+import { Upgrade } from './migration/upgrade.js';
 import { checkOutcomes } from './outcomes.js';
 import type { Process } from './process.js';
 import { checkFollowers, checkQueries } from './reads.js';
@@ -63,6 +64,8 @@ interface Plan {
   readonly memoryBytes: number | undefined;
   /** This round, if there is one, begins with a backlog of sends. */
   readonly backlogRound: number;
+  /** The first workers find the keys of 0.6.0. */
+  readonly migrates: boolean;
 }
 
 /** `point` lies between 0 and 1. */
@@ -89,6 +92,7 @@ function planOf(seed: number): Plan {
     hasLargeCalls: random.float() < 0.12,
     memoryBytes: [1, 1, 4_000][random.below(8)],
     backlogRound: random.below(10),
+    migrates: random.float() < 0.2,
   };
 }
 
@@ -109,13 +113,14 @@ class Rounds {
     return { scene: this.#scene, records: this.#records, fleet: this.#fleet, timeline: this.#timeline };
   }
 
-  async run({ episode, backlogRound }: Plan): Promise<void> {
+  async run({ episode, backlogRound, migrates }: Plan): Promise<void> {
     const { scene, records, fleet } = this.#stage;
-    for (const cell of records.cells) await this.#fill(records.ids.map((id) => itemsOf(cell) + id));
-    await this.#fill(COINS.map((coin) => coinsOf(scene.pick(records.cells)) + coin));
-    for (let count = scene.pick([2, 2, 3]); count > 0; count--) await fleet.start();
+    const upgrade = migrates ? new Upgrade(this.#stage) : undefined;
+    const workers = scene.pick([2, 2, 3]);
+    await (upgrade?.run(workers) ?? this.#start(workers));
     for (let round = 0; round < EPISODES[episode].rounds; round++) {
       scene.enter(`round ${round}`);
+      await upgrade?.sendLate();
       const backlog = round === backlogRound && buildBacklog(this.#stage).catch(scene.report);
       await this.#burst(scene.random.below(STEPS_PER_BURST));
       await Promise.all([this.#burst(), this.#disturb(), backlog]);
@@ -125,12 +130,20 @@ class Rounds {
     records.isCalm = true;
     await fleet.expectRecovery();
     await expectDeliveries(this.#stage);
+    await upgrade?.expectCompletion();
     await expectCurrentReads(this.#stage);
     scene.enter(episode);
     scene.trace?.(`episode: ${episode}`);
     await EPISODES[episode].run(this.#stage);
     if (episode !== 'fullStore') await expectNoLeftovers(this.#stage);
     await this.#check();
+  }
+
+  async #start(workers: number): Promise<void> {
+    const { scene, records, fleet } = this.#stage;
+    for (const cell of records.cells) await this.#fill(records.ids.map((id) => itemsOf(cell) + id));
+    await this.#fill(COINS.map((coin) => coinsOf(scene.pick(records.cells)) + coin));
+    for (let i = 0; i < workers; i++) await fleet.start();
   }
 
   async #check(): Promise<void> {

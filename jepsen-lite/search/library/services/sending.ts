@@ -8,7 +8,7 @@ import type { Outgoing, Records, Run } from './records.js';
 /** No seed lasts long enough for such a timer. Node.js cannot wait so long in one step. */
 export const DISTANT_MS = 2 ** 33;
 /** With so few names, many timers are replaced or cancelled at about their time. */
-const TIMER_NAMES = ['t1', 't/2'];
+export const TIMER_NAMES = ['t1', 't/2'];
 const DELAYS_MS = [0, 0, 3, 10, 30, 100, 1_500, DISTANT_MS];
 /** A chain of sends and timers ends after so many. */
 const DEPTH_MAX = 2;

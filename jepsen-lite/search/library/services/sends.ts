@@ -32,6 +32,8 @@ export interface StoredSend {
   readonly call: Call;
   readonly record: SendRecord;
   readonly isDead: boolean;
+  /** It has the key of 0.6.0. */
+  readonly isOld: boolean;
 }
 
 export function storedSendOf({ calls }: Records, { key, value, meaning }: EraChange): StoredSend {
@@ -41,7 +43,7 @@ export function storedSendOf({ calls }: Records, { key, value, meaning }: EraCha
   const kind = meaning.kind.endsWith('timer') ? 'timer' : 'send';
   const isInPlace = kind === call.kind && meaning.cell === call.cell && meaning.name === (call.id ?? call.name);
   assert(isInPlace, `${titleOf(call)} is stored under ${key}`);
-  return { key, call, record, isDead: meaning.kind.startsWith('dead') };
+  return { key, call, record, isDead: meaning.kind.startsWith('dead'), isOld: meaning.isOld === true };
 }
 
 interface Revision {
@@ -61,6 +63,11 @@ function isAhead(earlier: Call, call: Call): boolean {
   if (call.parent !== undefined)
     return earlier.parent?.call.cell === call.parent.call.cell && earlier.start < call.start;
   return earlier.process === call.process && earlier.outcome === 'returned' && earlier.end < call.start;
+}
+
+function checkMove(old: StoredSend, moved: StoredSend): void {
+  const stateOf = ({ isDead, record }: StoredSend) => [isDead, record.failures, isDead ? undefined : record.dueMs];
+  assert.deepEqual(stateOf(moved), stateOf(old), `the migration has changed ${titleOf(old.call)}`);
 }
 
 export class SendReplay {
@@ -94,7 +101,7 @@ export class SendReplay {
     }
     const stored = new Set(Array.from(this.#stored.values(), ({ call }) => call));
     assert(stored.size === this.#stored.size, `revision ${revision} has one send or timer under two keys`);
-    this.#checkMarkers(revision, stored);
+    this.#checkMarkers(revision);
     for (const call of stored)
       assert(
         this.waiting.has(call),
@@ -102,7 +109,10 @@ export class SendReplay {
       );
     for (const call of this.waiting) {
       if (stored.has(call)) continue;
-      const isNeedless = (call.id !== undefined && hasSucceeded(call)) || this.#records.discarded.has(call);
+      // An old caller does not see the markers, so its send may repeat a new one.
+      const isRepeated = this.#latest.get(call)?.isOld && stored.values().some((other) => hasSameId(other, call));
+      const isNeedless =
+        isRepeated || (call.id !== undefined && hasSucceeded(call)) || this.#records.discarded.has(call);
       assert(isNeedless, `revision ${revision} has lost ${titleOf(call)}`);
       this.waiting.delete(call);
     }
@@ -124,7 +134,8 @@ export class SendReplay {
     const previous = this.#latest.get(call);
     if (previous !== undefined) {
       assert(storedBefore.has(call), `revision ${revision} stores ${titleOf(call)} for the second time`);
-      this.#checkRewrite(previous, send);
+      if (previous.isOld) checkMove(previous, send);
+      else this.#checkRewrite(previous, send);
     } else if (call.parent === undefined) this.waiting.add(call);
     this.#stored.set(key, send);
     this.#latest.set(call, send);
@@ -142,8 +153,9 @@ export class SendReplay {
   }
 
   /** Exactly the stored sends with a chosen ID have a marker, and no two share one. */
-  #checkMarkers(revision: number, stored: ReadonlySet<Call>): void {
-    const expected = [...stored].flatMap(({ cell, id }) => (id === undefined ? [] : markerOf(cell, id))).sort();
+  #checkMarkers(revision: number): void {
+    const marked = [...this.#stored.values()].filter(({ call, isOld }) => call.id !== undefined && !isOld);
+    const expected = marked.map(({ call }) => markerOf(call.cell, call.id as string)).sort();
     const actual = [...this.#markers].sort();
     assert(`${actual}` === `${expected}`, `revision ${revision} has the markers [${actual}] instead of [${expected}]`);
   }

@@ -10,6 +10,7 @@ import type { Scene } from '../scene.js';
 import type { EraChange } from './history-types.js';
 import { startOf } from './inputs.js';
 import { meaningOf } from './keys.js';
+import { OldKeys, oldMeaningOf } from './migration/old-keys.js';
 import type { Call, Records } from './records.js';
 
 const TRACED_CHARS_MAX = 500;
@@ -19,6 +20,7 @@ export class Timeline {
   readonly histories: EraChange[][] = [];
   readonly #scene: Scene;
   readonly #records: Records;
+  readonly #oldKeys = new OldKeys();
   /** Its machine has no faults. */
   client: Client;
 
@@ -46,12 +48,16 @@ export class Timeline {
   async #record(history: EraChange[], startRevision: number): Promise<void> {
     const era = this.histories.push(history) - 1;
     for await (const { events } of this.keys.watch.prefix('', { startRevision })) {
-      for (const change of events.map(changeOf)) {
-        this.#scene.trace?.(`revision ${change.revision}: ${change.key} = ${change.value?.slice(0, TRACED_CHARS_MAX)}`);
-        const recorded = { ...change, era, atMs: this.#scene.nowMs, meaning: meaningOf(change.key) };
-        history.push(recorded);
-        this.#records.revision = change.revision;
-        this.#learnFrom(recorded);
+      for (const [revision, changes] of Map.groupBy(events.map(changeOf), (change) => change.revision)) {
+        for (const { key, value } of changes)
+          this.#scene.trace?.(`revision ${revision}: ${key} = ${value?.slice(0, TRACED_CHARS_MAX)}`);
+        this.#records.revision = revision;
+        for (const change of this.#oldKeys.translate(changes)) {
+          const meaning = meaningOf(change.key) ?? oldMeaningOf(change);
+          const recorded = { ...change, era, atMs: this.#scene.nowMs, meaning };
+          history.push(recorded);
+          this.#learnFrom(recorded);
+        }
       }
     }
   }

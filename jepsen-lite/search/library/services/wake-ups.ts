@@ -29,7 +29,7 @@ export class WakeUps {
     const changed = new Map<string, Map<string, EraChange>>();
     for (const change of changes) {
       const { key, value, meaning } = change;
-      if (meaning === undefined || !KINDS.includes(meaning.kind)) continue;
+      if (meaning === undefined || meaning.isOld || !KINDS.includes(meaning.kind)) continue;
       const present = this.#present.getOrInsertComputed(meaning.cell, () => new Map());
       if (value === undefined) present.delete(key);
       else present.set(key, change);
