@@ -33,6 +33,8 @@ export const ownershipErrors = {
     ),
   prepareTimedOut: (resource: string, timeoutMs: number): RpcError =>
     new RpcError(Code.deadlineExceeded, `preparing for ${JSON.stringify(resource)} took longer than ${timeoutMs} ms`),
+  groupHasService: (): RpcError =>
+    new RpcError(Code.failedPrecondition, 'the group belongs to a service: use its serve(), or join another group'),
   outdatedWorker: (worker: string): RpcError =>
     new RpcError(
       Code.failedPrecondition,

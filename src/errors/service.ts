@@ -96,6 +96,58 @@ export const serviceErrors = {
       false,
       { cause },
     ),
+  /** The result that a caller of 0.6.0 finds. */
+  callMoved: (cell: string, id: string): RpcError =>
+    new RpcError(
+      Code.unavailable,
+      `the outcome of the call to ${quoted(cell)} is unknown, because the service was upgraded: upgrade this program too, and repeat the call with the ID ${quoted(id)}`,
+      false,
+    ),
+  notUpgraded: (group: string): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `the service ${quoted(group)} still has the keys or workers of 0.6.0 or earlier: stop those workers, and start one of this release, which upgrades the keys`,
+    ),
+  stillUpgrading: (group: string, keys: number, total: number): RpcError =>
+    new RpcError(
+      Code.unavailable,
+      `the keys of the service ${quoted(group)} are being upgraded, and ${keys}${total > 0 ? ` of ${total}` : ''} have moved: wait, and check that a worker runs`,
+      true,
+    ),
+  formatNotRead: (cause?: unknown): RpcError =>
+    new RpcError(
+      Code.deadlineExceeded,
+      `the request timed out before it was sent, and had no effect: ${cause instanceof RpcError ? cause.message : 'the store did not respond in time'}`,
+      true,
+      cause === undefined ? undefined : { cause },
+    ),
+  unknownFormat: (key: string): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `${quoted(key)} names a format of the service's keys that this release does not know: upgrade this program`,
+    ),
+  earlierWorker: (worker: string): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `the worker ${quoted(worker)} of this group has release 0.6.0 or earlier, or has joined without a service: stop all such workers first, and wait until the sessions of crashed ones have ended`,
+    ),
+  placedCell: (rule: string, group: string): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `the placement rule for ${quoted(rule)} covers a single cell, whose keys would leave its regions, because cells share lanes: remove the rule, and place all of ${quoted(group)}, or give such cells a group of their own`,
+    ),
+  cellNamedLikeLane: (cell: string): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `the keys of the service cannot be upgraded, because its cell ${quoted(cell)} has the name of a lane: copy its values to another cell with the earlier release, and delete its keys`,
+    ),
+  keyNotMoved: (key: string, cause: RpcError): RpcError =>
+    new RpcError(
+      cause.code,
+      `the upgrade of the service's keys has stopped at ${quoted(key)}, and continues when a worker tries again: ${cause.message}`,
+      false,
+      { cause },
+    ),
   /** Only `onCall` gets these two. */
   withdrawn: (cell: string): RpcError =>
     new RpcError(Code.deadlineExceeded, `the caller gave up before ${quoted(cell)} had completed the call`),

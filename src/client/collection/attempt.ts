@@ -4,6 +4,7 @@ import { types } from 'node:util';
 import { checkOptions, refuseOptions } from '../base/arguments.js';
 import { nameOf } from '../base/bytes.js';
 import type { Connection } from '../connection/connection.js';
+import type { CallOptions } from '../connection/options.js';
 import { checkAttempt, internalsOf } from '../stm/internals.js';
 import { putOptions, type StmAttempt } from '../stm/stm.js';
 import { type Completion, PendingPuts } from './attempt-puts.js';
@@ -15,6 +16,9 @@ const attemptPut = { ...putOptions, ...replaceOptions };
 /** The value that a put replaces, or a function that finds it out. */
 type Replaced = Uint8Array | undefined | (() => Promise<Uint8Array | undefined>);
 
+/** Returns undefined if the keys of a collection can be used at once. @internal */
+export type WhenUsable = (options: CallOptions) => Promise<void> | undefined;
+
 /** Reads and writes the values of a collection through one attempt, with the rules of `StmAttempt`. */
 export class AttemptCollection<T, Input = T> {
   readonly #attempt: StmAttempt;
@@ -22,9 +26,10 @@ export class AttemptCollection<T, Input = T> {
   /** The prefixes of the collection's namespace and of the attempt's. */
   readonly #own: Uint8Array;
   readonly #outer: Uint8Array;
+  readonly #usable: Promise<void> | undefined;
 
   /** @internal */
-  constructor(attempt: StmAttempt, connection: Connection, codec: Codec<T>) {
+  constructor(attempt: StmAttempt, connection: Connection, codec: Codec<T>, whenUsable?: WhenUsable) {
     checkAttempt(attempt, connection);
     this.#attempt = attempt;
     this.#codec = codec;
@@ -32,6 +37,12 @@ export class AttemptCollection<T, Input = T> {
     this.#outer = (internalsOf(attempt).connection ?? connection).namespace?.prefix ?? Buffer.of();
     if (!this.#absolute(codec.prefix).subarray(0, this.#outer.length).equals(this.#outer))
       throw new TypeError('the collection is outside the namespace of the attempt: call atomically on the client');
+    const usable = whenUsable?.(internalsOf(attempt).options);
+    this.#usable = usable;
+    if (usable === undefined) return;
+    // The attempt may end before it reads or commits.
+    usable.catch(() => {});
+    internalsOf(attempt).writes.require(() => usable);
   }
 
   #absolute(key: string): Buffer {
@@ -61,6 +72,7 @@ export class AttemptCollection<T, Input = T> {
   async #get(id: string): Promise<T | undefined> {
     const attempt = this.#attempt;
     const key = this.#inAttempt(this.#codec.keyOf(id));
+    if (this.#usable !== undefined) await this.#usable;
     const pending = PendingPuts.find(attempt, nameOf(key));
     let bytes = await internalsOf(attempt).read(key, {});
     if (bytes === undefined) return undefined;

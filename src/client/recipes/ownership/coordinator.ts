@@ -3,6 +3,7 @@
 //
 // Assignments only decide who tries to acquire a resource. Mutual exclusion depends on the owner keys alone.
 
+import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { errors } from '../../../errors.js';
 import { wallMs } from '../../base/environment.js';
@@ -27,10 +28,13 @@ export class Coordinator {
   readonly #context: Context;
   readonly #self: Registration;
   readonly #signal: AbortSignal;
+  readonly #isPeer: (worker: KeyValue) => boolean;
   readonly #planner: Planner;
   readonly #waiting = new Set<() => void>();
 
-  constructor(context: Context, self: Registration, signal: AbortSignal) {
+  /** It ignores the workers whose keys `isPeer` rejects. */
+  constructor(context: Context, self: Registration, signal: AbortSignal, isPeer: (worker: KeyValue) => boolean) {
+    this.#isPeer = isPeer;
     this.#context = context;
     this.#self = self;
     this.#signal = signal;
@@ -65,7 +69,9 @@ export class Coordinator {
   }
 
   #apply(changes: readonly CacheChange[]): void {
-    this.#planner.apply(changes);
+    const isStranger = ({ key, kv }: CacheChange): boolean =>
+      kv !== undefined && this.#context.layout.parse(key)?.kind === 'worker' && !this.#isPeer(kv);
+    this.#planner.apply(changes.filter((change) => !isStranger(change)));
     for (const wake of this.#waiting) wake();
   }
 

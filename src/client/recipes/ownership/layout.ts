@@ -1,5 +1,6 @@
 // The keys of an ownership group. records.ts describes their values.
 //   NAME/.group/workers/LEASE             a worker's settings and state, under its lease
+//   NAME/.group/workers/fence             no worker: it keeps those of earlier releases away from a service
 //   NAME/.group/resources/RESOURCE        a resource's weight and preferred zone
 //   NAME/.group/assigned/LEASE/RESOURCE   tells a worker to acquire a resource, under the worker's lease; the worker
 //                                         writes its token, its handler's failure and whether it has prepared into the
@@ -32,11 +33,15 @@ export type AnyGroupKey =
   | { readonly kind: 'drained'; readonly name: string }
   | { readonly kind: 'plan' };
 
+/** See service/migration/fence.ts. [compat:data] */
+const FENCE = 'fence';
+
 export const workerIdOf = (lease: bigint): string => BigInt.asUintN(64, lease).toString(16);
 
 export class Layout {
   readonly group: string;
   readonly workers: string;
+  readonly fence: string;
   readonly resources: string;
   readonly assignments: string;
   readonly plan: string;
@@ -49,6 +54,7 @@ export class Layout {
     this.name = name;
     this.group = `${name}/${GROUP_SEGMENT}/`;
     this.workers = `${this.group}workers/`;
+    this.fence = this.workers + FENCE;
     this.resources = `${this.group}resources/`;
     this.assignments = `${this.group}assigned/`;
     this.plan = `${this.group}plan`;
@@ -108,7 +114,7 @@ export class Layout {
     if (!first || rest.length > 0) return undefined;
     if (second !== undefined)
       return kind === 'assigned' && second ? { kind: 'assignment', worker: first, resource: second } : undefined;
-    if (kind === 'workers') return { kind: 'worker', worker: first };
+    if (kind === 'workers') return first === FENCE ? undefined : { kind: 'worker', worker: first };
     if (kind === 'loads') return { kind, worker: first };
     if (kind === 'resources') return { kind: 'resource', resource: first };
     if (kind === 'homes') return { kind: 'home', resource: first };

@@ -1,6 +1,7 @@
 // A worker's membership in its group during one session. Every worker watches the list of workers and its own
 // assignments. Only the two oldest watch the whole group.
 
+import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { Code, RpcError } from '../../../errors.js';
@@ -26,6 +27,7 @@ import {
   encodeWorker,
   type Offer,
   type Phase,
+  servesLanes,
 } from './records.js';
 import { HEDGE_AFTER_MS, successionMs } from './timeouts.js';
 
@@ -103,6 +105,7 @@ export class Membership {
     const workers = await NearCache.open(connection, kv, watches, layout.workers, options);
     this.#workers = workers;
     checkWorkers(workers.values());
+    if (this.#settings.service === undefined && workers.get(layout.fence)) throw ownershipErrors.groupHasService();
     workers.onChange(() => this.#review(workers, { key, token }));
     this.#review(workers, { key, token });
     void this.#reportLoads();
@@ -140,6 +143,15 @@ export class Membership {
   get #value(): string {
     const healthy: Phase = this.#isJoining ? 'joining' : 'active';
     return encodeWorker(this.#settings, this.#isDraining ? 'draining' : (this.#health.phase ?? healthy));
+  }
+
+  /** A worker of an earlier release would take a lane for a cell, so the workers of a service ignore it. */
+  #isPeer({ lease, value }: KeyValue): boolean {
+    return lease !== 0n && (this.#settings.service === undefined || servesLanes(value));
+  }
+
+  get #peers(): KeyValue[] {
+    return [...(this.#workers?.values() ?? [])].filter((worker) => this.#isPeer(worker));
   }
 
   #publishPhase(): void {
@@ -189,11 +201,9 @@ export class Membership {
     }
     this.#publishPhase();
     if (this.#coordinator !== undefined) return;
-    const older = [...workers.values()].filter(
-      ({ lease, createRevision }) => lease !== 0n && createRevision < self.token,
-    );
+    const older = this.#peers.filter(({ createRevision }) => createRevision < self.token);
     if (older.length >= COORDINATORS) return;
-    this.#coordinator = new Coordinator(this.#context, self, this.signal);
+    this.#coordinator = new Coordinator(this.#context, self, this.signal, (worker) => this.#isPeer(worker));
     void this.#coordinator.run();
   }
 
@@ -227,7 +237,7 @@ export class Membership {
   get #successionMs(): number {
     const { restartDelayMs, successionMsMax } = this.#settings;
     if (this.signal.aborted || (restartDelayMs > 0 && !this.#isDraining) || !this.#assignments?.size) return 0;
-    const waits = [...(this.#workers?.values() ?? [])].map(({ lease, value }) => {
+    const waits = this.#peers.map(({ lease, value }) => {
       const { prepares, prepareTimeoutMs, phase } = decodeWorker(value);
       const isSuccessor = lease !== this.#context.session.lease && (phase === 'active' || phase === 'joining');
       return isSuccessor && prepares ? (successionMsMax ?? successionMs(prepareTimeoutMs)) : 0;

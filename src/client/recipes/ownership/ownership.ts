@@ -226,8 +226,11 @@ export class OwnershipGroup {
   /** Lists the workers, oldest first. Revoking a worker's lease moves its resources at once. */
   async workers(options: CallOptions = {}): Promise<{ name: string; weight: number; zone: string; lease: bigint }[]> {
     checkOptions(options, callOptions);
-    const { kvs } = await this.#access.kv.prefix(this.#access.layout.workers, options);
-    const workers = kvs.filter(({ lease }) => lease !== 0n).sort((a, b) => a.createRevision - b.createRevision);
+    const { kv, layout } = this.#access;
+    const { kvs } = await kv.prefix(layout.workers, options);
+    const workers = kvs
+      .filter(({ key, lease }) => lease !== 0n && layout.parse(key) !== undefined)
+      .sort((a, b) => a.createRevision - b.createRevision);
     return workers.map(({ value, lease }) => {
       const { name, weight, zone } = decodeWorker(value);
       return { name, weight, zone, lease };

@@ -4,6 +4,7 @@
 import { ownershipErrors } from '../../../errors/ownership.js';
 import type { RpcError } from '../../../errors/rpc-error.js';
 import { utf8 } from '../shared/reader.js';
+import { LANE_COUNT } from './lanes.js';
 
 /** Every worker publishes it. Without it, a process of 0.6.0 or later would take the worker for one of 0.1.0. */
 const PROTOCOL = 2;
@@ -86,7 +87,11 @@ export const encodeWorker = (
     prepares,
     prepareTimeoutMs,
     service,
+    lanes: service && LANE_COUNT,
   });
+
+/** Whether a worker's key is that of a service with lanes. Such a worker shares its resources only with others of its kind. */
+export const servesLanes = (value: Uint8Array): boolean => fieldsOf(value)['lanes'] === LANE_COUNT;
 
 export function decodeWorker(value: Uint8Array): WorkerRecord {
   const fields = fieldsOf(value);

@@ -2,7 +2,7 @@
 
 import { serviceErrors } from '../../../../errors/service.js';
 import type { GroupAccess } from '../../ownership/context.js';
-import { decodeWorker } from '../../ownership/records.js';
+import { decodeWorker, servesLanes } from '../../ownership/records.js';
 import type { Definition } from '../definition.js';
 
 /** What a worker publishes about its service. Two versions of one service have at least one of these names in common. */
@@ -24,11 +24,10 @@ const overlap = (some: readonly string[], others: Iterable<string>): boolean => 
 export async function refuseOtherService({ kv, layout }: GroupAccess, names: readonly string[]): Promise<void> {
   const { kvs } = await kv.prefix(layout.workers);
   const workers = kvs
-    .filter(({ lease }) => lease !== 0n)
+    .filter(({ lease, value }) => lease !== 0n && servesLanes(value))
     .sort((a, b) => a.createRevision - b.createRevision)
     .map(({ value }) => decodeWorker(value))
-    // A worker that has joined without a service publishes no names.
-    .flatMap(({ name, service }) => (service === undefined ? [] : [{ name, service }]));
+    .map(({ name, service = [] }) => ({ name, service }));
   const [oldest] = workers;
   if (oldest === undefined) return;
   const known = new Set(oldest.service);

@@ -1,0 +1,103 @@
+// Finds the keys that 0.5.0 and 0.6.0 have stored for a service. [compat:data]
+//   GROUP/CELL/owner                   the ownership of the cell
+//   GROUP/CELL/owner/attempts          how often owners have started the calls that they inherited
+//   GROUP/CELL/owner/calls/METHOD/ID   a waiting call
+//   GROUP/CELL/owner/sends/METHOD/ID   a send, also one that has failed
+//   GROUP/CELL/owner/state/NAME/ID     a value of `state`
+//   GROUP/CELL/owner/timers/NAME       a timer, also one that has failed
+//   GROUP/CELL/results/METHOD/ID       the result of a call
+//   GROUP/CELL/stored/NAME/ID          a value of `stored`
+// Any other key under GROUP/CELL/ is the program's own.
+
+import { isUtf8 } from 'node:buffer';
+import type { KeyValue } from '../../../../../proto/gen/kv.js';
+import { FROM_KEY, nameOf, prefixEnd } from '../../../base/bytes.js';
+import { op } from '../../../kv/txn.js';
+import type { GroupAccess } from '../../ownership/context.js';
+import { isLane } from '../../ownership/lanes.js';
+import { GROUP_SEGMENT, type Layout } from '../../ownership/layout.js';
+import { utf8 } from '../../shared/reader.js';
+
+const PAGE_KEYS = 2_000;
+
+/** What follows GROUP/CELL/ in each kind of key, up to its `name`. */
+const PATHS = {
+  owner: /^owner$/,
+  attempts: /^owner\/attempts$/,
+  call: /^owner\/calls\/(?=.)/s,
+  send: /^owner\/sends\/(?=.)/s,
+  state: /^owner\/state\/(?=[^/]+\/)/,
+  timer: /^owner\/timers\/(?=.)/s,
+  result: /^results\/(?=[^/]+\/.)/s,
+  stored: /^stored\/(?=[^/]+\/.)/s,
+} as const;
+
+export type OldKind = keyof typeof PATHS;
+
+const KINDS = Object.keys(PATHS) as OldKind[];
+
+/** A key as it was listed. The strings of its bytes are those of `nameOf`. */
+export interface OldKey {
+  readonly key: string;
+  readonly cell: string;
+  readonly kind: OldKind;
+  /** The bytes of `METHOD/ID`, of `NAME/ID`, or of a timer's name. */
+  readonly name: string;
+  readonly createRevision: number;
+  readonly modRevision: number;
+}
+
+export const bytesOf = (name: string): Buffer => Buffer.from(name, 'latin1');
+
+export const oldResultKey = (layout: Layout, { cell, name }: OldKey): Buffer =>
+  Buffer.concat([Buffer.from(`${layout.prefix(cell)}results/`), bytesOf(name)]);
+
+/** The prefixes of the keys for which a cell needs an owner. */
+export const oldWorkPrefixes = (layout: Layout, cell: string): string[] =>
+  ['calls', 'sends', 'timers'].map((kind) => `${layout.owner(cell)}/${kind}/`);
+
+/** The segment after GROUP/, unless it is the last one or no text. */
+function segmentOf(groupBytes: number, key: Uint8Array): string | undefined {
+  const end = key.indexOf('/'.charCodeAt(0), groupBytes);
+  const segment = key.subarray(groupBytes, end);
+  return end > groupBytes && isUtf8(segment) ? utf8(segment) : undefined;
+}
+
+const isCell = (segment: string): boolean => segment !== GROUP_SEGMENT && !isLane(segment);
+
+function parse(groupBytes: number, { key, createRevision, modRevision }: KeyValue): OldKey | undefined {
+  const cell = segmentOf(groupBytes, key);
+  if (cell === undefined || !isCell(cell)) return undefined;
+  const whole = nameOf(key);
+  const rest = whole.slice(whole.indexOf('/', groupBytes) + 1);
+  const kind = KINDS.find((one) => PATHS[one].test(rest));
+  return kind && { key: whole, cell, kind, name: rest.replace(PATHS[kind], ''), createRevision, modRevision };
+}
+
+/** Sends a request, perhaps more than once. */
+export type Send = <T>(request: (options: { readonly signal?: AbortSignal }) => Promise<T>) => Promise<T>;
+
+/**
+ * Yields the old keys under `prefix`, in pages that may be empty. It reads no values, and each page at the latest revision, so a
+ * compaction does not end it.
+ */
+export async function* oldKeysUnder({ kv, layout }: GroupAccess, prefix: string, send: Send): AsyncGenerator<OldKey[]> {
+  const groupBytes = Buffer.byteLength(`${layout.name}/`);
+  const end = prefixEnd(prefix);
+  for (let from: Uint8Array | undefined = Buffer.from(prefix); from !== undefined;) {
+    const range = op.range(from, end, { keysOnly: true, limit: PAGE_KEYS });
+    const { responses } = await send((options) => kv.txn().do(range).commit(options));
+    const { kvs = [], more = false } = responses[0]?.responseRange ?? {};
+    yield kvs.flatMap((one) => parse(groupBytes, one) ?? []);
+    const last = more ? kvs.at(-1)?.key : undefined;
+    const segment = last && segmentOf(groupBytes, last);
+    // The rest of a lane or of the group's own keys is skipped.
+    if (segment !== undefined && !isCell(segment)) from = prefixEnd(layout.prefix(segment));
+    else from = last && Buffer.concat([last, FROM_KEY]);
+  }
+}
+
+export async function hasOldKeys(access: GroupAccess, send: Send): Promise<boolean> {
+  for await (const page of oldKeysUnder(access, `${access.layout.name}/`, send)) if (page.length > 0) return true;
+  return false;
+}

@@ -1,0 +1,120 @@
+// A service is upgraded from the real library of 0.6.0, whose callers keep running and whose workers try to return.
+
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Client, Code, type Session, typed } from '../../src/client/index.js';
+import { startCluster } from '../../src/node/embedded.js';
+import { clientOf, hasRelease, RELEASE_0_6 } from '../support/harness/release.js';
+import { LONG_WAIT, until } from '../support/harness/wait.js';
+
+const REUSED = { code: Code.invalidArgument, message: expect.stringContaining('with another input') };
+const MOVED = { retryable: false, message: expect.stringContaining('unknown, because the service was upgraded') };
+const FENCED = { code: Code.failedPrecondition, message: expect.stringContaining('upgrade this program') };
+const PATIENT = { timeoutMs: 120_000 };
+
+type Release = 'old' | 'new';
+
+const bankOf = (client: Client, name: string) =>
+  client.ownership.group(name).service({
+    state: { log: typed<number[]>() },
+    methods: {
+      pay({ log }, cents: number) {
+        log.put('all', [...(log.get('all') ?? []), cents]);
+        return cents;
+      },
+    },
+    queries: { paid: ({ log }) => log.get('all') ?? [] },
+  });
+
+describe.runIf(hasRelease(RELEASE_0_6))('beside 0.6.0', () => {
+  let cluster: Awaited<ReturnType<typeof startCluster>>;
+  let clients: Record<Release, Client>;
+  const banksOf = (name: string) => [bankOf(clients.old, name), bankOf(clients.new, name)] as const;
+
+  beforeAll(async () => {
+    const OldClient = await clientOf(RELEASE_0_6);
+    cluster = await startCluster({ nodes: 1 });
+    const { endpoints } = cluster;
+    clients = { old: new OldClient({ endpoints }), new: new Client({ endpoints }) };
+  });
+
+  afterAll(async () => {
+    for (const client of Object.values(clients)) client.close();
+    await cluster.close();
+  });
+
+  it('an ID takes effect once, whichever release uses and repeats it', async () => {
+    const [old, bank] = banksOf('ids');
+    const oldWorker = await old.serve();
+    await old.at('a').pay(1, { id: 'called', ...PATIENT });
+    await oldWorker.close();
+    await old.send('a').pay(2, { id: 'sent' });
+    const waiting = old.at('a').pay(3, { id: 'waiting', ...PATIENT });
+    const ended = expect(waiting).rejects.toMatchObject(MOVED);
+    await until('the call waits', () => clients.new.kv.get('ids/a/owner/calls/pay/waiting'));
+
+    await using _ = await bank.serve();
+    await ended;
+    await bank.send('a').pay(2, { id: 'sent' });
+    await expect(bank.send('a').pay(9, { id: 'sent' })).rejects.toMatchObject(REUSED);
+    expect(await bank.at('a').pay(1, { id: 'called', ...PATIENT })).toBe(1);
+    expect(await bank.at('a').pay(3, { id: 'waiting', ...PATIENT })).toBe(3);
+    await bank.at('a').pay(4, { id: 'new', ...PATIENT });
+
+    expect(await old.at('a').pay(1, { id: 'called' })).toBe(1);
+    await expect(old.at('a').pay(4, { id: 'new', ...PATIENT })).rejects.toMatchObject(MOVED);
+    await old.send('a').pay(2, { id: 'sent' });
+    await old.send('a').pay(5);
+    await expect.poll(() => bank.at('a').paid(), LONG_WAIT).toEqual([1, 2, 3, 4, 5]);
+  });
+
+  it('the sends of an old caller keep their order throughout the upgrade', async () => {
+    const [old, bank] = banksOf('order');
+    const amounts = Array.from({ length: 300 }, (_, i) => i);
+    const oldWorker = await old.serve();
+    let serving: ReturnType<typeof bank.serve> | undefined;
+    for (const cents of amounts) {
+      await old.send('a').pay(cents);
+      if (cents === 50) await oldWorker.close();
+      if (cents === 100) serving = bank.serve();
+    }
+    await using _ = await serving;
+    await expect.poll(() => bank.at('a').paid(), LONG_WAIT).toEqual(amounts);
+  });
+
+  it('no worker starts beside one of the other release, and no old one afterwards', async () => {
+    const [old, bank] = banksOf('workers');
+    const oldWorker = await old.serve();
+    await old.at('a').pay(1, PATIENT);
+    await expect(bank.serve()).rejects.toThrow('has release 0.6.0 or earlier');
+    await oldWorker.close();
+    const worker = await bank.serve();
+    await expect(old.serve()).rejects.toMatchObject(FENCED);
+    await worker.close();
+    await expect(old.serve()).rejects.toMatchObject(FENCED);
+  });
+
+  it('an old worker that renews its session after the upgrade gets no cell', async () => {
+    const [old, bank] = banksOf('returning');
+    const upgraded = Promise.withResolvers<void>();
+    let session: Session | undefined;
+    const openSession = async (): Promise<Session> => {
+      if (session !== undefined) await upgraded.promise;
+      session = await clients.old.lease.session();
+      return session;
+    };
+    const oldWorker = await old.serve({ name: 'old', session: openSession, onError: () => {} });
+    await old.at('a').pay(1, PATIENT);
+    await session?.close();
+    await (await bank.serve()).close();
+    upgraded.resolve();
+    const group = clients.new.ownership.group('returning');
+    await until('the old worker has joined', async () => (await group.workers()).length === 1);
+    await old.send('a').pay(2);
+    await expect(old.at('b').pay(0, { timeoutMs: 1_000 })).rejects.toThrow('the cell has no owner');
+
+    await using _ = await bank.serve();
+    await expect.poll(() => bank.at('a').paid(), LONG_WAIT).toEqual([1, 2]);
+    expect(oldWorker.owned).toEqual([]);
+    await oldWorker.close();
+  });
+});

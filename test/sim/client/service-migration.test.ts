@@ -1,0 +1,209 @@
+// The migration of a service's keys from 0.6.0: what it moves, what it refuses, and who waits for it.
+
+import { expect, it } from 'vitest';
+import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import { LimitsService } from '../../../proto/gen/hexkeep.js';
+import { type Client, Code, type Session } from '../../../src/client/index.js';
+import { cellKeys } from '../../support/service-keys.js';
+import { collect, inScene } from './recipe-scene.js';
+import { DISTANT_MS, diaryOf, expectMigrated, keysOfCells, OldProgram, writeOldGroup } from './service-old-keys.js';
+
+const FORMAT = 'diary/.group/format';
+const BRIEFLY = { timeoutMs: 1_000 };
+
+const failure = (code: Code, text: string) => ({ code, message: expect.stringContaining(text) });
+
+const registerOldWorker = (client: Client, { lease }: Session) =>
+  client.kv.put(
+    `diary/.group/workers/${lease.toString(16)}`,
+    JSON.stringify({ name: 'old', protocol: 2, service: ['note()'] }),
+    { lease },
+  );
+
+it('moves every kind of key, and dead letters keep the order in which they were made', () =>
+  inScene(async ({ client, sleep }) => {
+    const old = await writeOldGroup(client, 'diary', 4, new SimRandom(1));
+    const diary = diaryOf(client);
+    await diary.serve();
+    await sleep(3_000);
+    await expectMigrated(client, old);
+    const { cell } = old.cells.find(({ sends }) => sends.length > 0) as { cell: string };
+    await expect(diary.at(cell).note('x', { id: 'crashing' })).rejects.toThrow('keep ending');
+    expect(await diary.requeueAll(cell)).toBe(4);
+    await sleep(1_000);
+    expect((await diary.at(cell).notes()).slice(-4)).toEqual(['dead 1', 'dead 2', 'dead 3', 'dead 4']);
+  }));
+
+it('gives a cell one wake-up, however many timers it has', () =>
+  inScene(async ({ client }) => {
+    const old = new OldProgram(client);
+    for (let n = 0; n < 150; n++) await old.put(`a/owner/timers/${n}`, { method: 'note', dueMs: DISTANT_MS + n });
+    await diaryOf(client).serve();
+    const keys = cellKeys('diary', 'a');
+    const { kvs } = await client.kv.prefix(keys.lane.due);
+    expect(kvs.map(({ key }) => Buffer.from(key).toString())).toEqual([keys.due(DISTANT_MS)]);
+    expect(await client.kv.getText(keys.wake)).toBe(String(DISTANT_MS));
+  }));
+
+it('leaves an old caller an error that does not deny the effect, and its earlier results', () =>
+  inScene(async ({ client, session }) => {
+    const old = new OldProgram(client);
+    await old.call('a', 'hello', 'waiting', session.lease);
+    await old.put('a/results/note/unread', { value: 1 }, session.lease);
+    await diaryOf(client).serve();
+    const result = JSON.parse((await client.kv.getText('diary/a/results/note/waiting')) as string);
+    expect(result).toEqual({
+      error: {
+        name: 'RpcError',
+        retryable: false,
+        ...failure(Code.unavailable, 'unknown, because the service was upgraded'),
+      },
+    });
+    expect(await client.kv.getText('diary/a/results/note/unread')).toBe('{"value":1}');
+  }));
+
+it('keeps every reader and writer away from old keys, and lets them go on after the migration', () =>
+  inScene(async ({ client, process }) => {
+    const old = new OldProgram(client);
+    await old.put('a/owner/state/log/all', ['old']);
+    await old.put('a/stored/pages/1', 'one');
+    const diary = diaryOf(client);
+    const { log, pages } = diary.collections('a');
+    const refused = await Promise.allSettled([
+      diary.at('a').notes(undefined, BRIEFLY),
+      diary.at('a').note('call', BRIEFLY),
+      diary.send('a').note('send', BRIEFLY),
+      collect(diary.deadLetters('a', BRIEFLY)),
+      diary.requeueAll('a', BRIEFLY),
+      log.get('all', BRIEFLY),
+      log.cache(BRIEFLY),
+      collect(pages.scan(BRIEFLY)),
+      pages.put('1', 'new', BRIEFLY),
+      pages.delete('1', BRIEFLY),
+      client.atomically((tx) => pages.in(tx).get('1'), BRIEFLY),
+      client.atomically((tx) => pages.in(tx).delete('1'), BRIEFLY),
+    ]);
+    for (const [i, one] of refused.entries())
+      expect(one, `use ${i}`).toMatchObject({ reason: failure(Code.failedPrecondition, 'keys or workers of 0.6.0') });
+    expect((await client.kv.prefix('diary/.')).kvs).toEqual([]);
+
+    const waiting = [diary.at('a').notes(), pages.get('1'), client.atomically((tx) => pages.in(tx).get('1'))];
+    await diaryOf((await process('worker')).client).serve();
+    expect(await Promise.all(waiting)).toEqual([['old'], 'one', 'one']);
+  }));
+
+it('lets the users of a new group pass without a write, in their order', () =>
+  inScene(async ({ client, sleep }) => {
+    await client.kv.put('diary/a/mine', 'no old key');
+    const diary = diaryOf(client);
+    expect(await diary.at('a').notes()).toEqual([]);
+    expect((await client.kv.prefix('diary/.')).kvs).toEqual([]);
+    const other = diaryOf(client, 'other');
+    await Promise.all(['1', '2', '3'].map((text) => other.send('a').note(text)));
+    await other.serve();
+    await sleep(1_000);
+    expect(await other.at('a').notes()).toEqual(['1', '2', '3']);
+  }));
+
+it('says how far an abandoned migration has come, and the next worker completes it', () =>
+  inScene(async ({ client }) => {
+    await new OldProgram(client).put('a/owner/state/log/all', ['old']);
+    await client.kv.put(FORMAT, '{"lanes":64,"moving":{"keys":7,"total":8}}');
+    const diary = diaryOf(client);
+    await expect(diary.at('a').notes(undefined, BRIEFLY)).rejects.toMatchObject(failure(Code.unavailable, '7 of 8'));
+    await diary.serve();
+    expect(await diary.at('a').notes()).toEqual(['old']);
+  }));
+
+it.each<[string, string, (client: Client, session: Session) => Promise<unknown>]>([
+  ['an old worker', 'the worker "old"', registerOldWorker],
+  [
+    'a worker without a service',
+    'the worker "plain"',
+    (client) =>
+      client.ownership.group('diary').join({ name: 'plain', session: () => client.lease.session() }, () => {}),
+  ],
+  ['an unknown format', 'does not know', (client) => client.kv.put(FORMAT, '{"lanes":256}')],
+  [
+    'a cell with the name of a lane',
+    '".lane-07"',
+    (client) => client.kv.put('diary/.lane-07/owner/state/log/all', '[]'),
+  ],
+])('refuses %s, and changes nothing', (_, text, prepare) =>
+  inScene(async ({ client, session }) => {
+    await new OldProgram(client).put('a/owner/state/log/all', ['old']);
+    await prepare(client, session);
+    const before = (await client.kv.prefix('diary/')).kvs;
+    await expect(diaryOf(client).serve()).rejects.toMatchObject(failure(Code.failedPrecondition, text));
+    expect((await client.kv.prefix('diary/')).kvs).toEqual(before);
+  }),
+);
+
+it('ends the ownership of an old worker that has left, and still commits', () =>
+  inScene(async ({ client, session }) => {
+    await client.kv.put('diary/a/owner', 'old', { lease: session.lease });
+    await diaryOf(client).serve();
+    expect(await keysOfCells(client)).toEqual([]);
+  }));
+
+it('gives no lane to old workers that return, and refuses join', () =>
+  inScene(async ({ client, process }) => {
+    const diary = diaryOf(client);
+    await (await diary.serve()).close();
+    for (const name of ['old 1', 'old 2']) await registerOldWorker(client, (await process(name)).session);
+    await diary.serve({ name: 'new' });
+    expect(await diary.at('a').note('served')).toBe('served');
+    const group = client.ownership.group('diary');
+    expect(new Set((await group.status()).resources.map(({ worker }) => worker))).toEqual(new Set(['new']));
+    expect((await group.workers()).map(({ name }) => name)).toEqual(['old', 'old', 'new']);
+    const joining = group.join({ name: 'plain', session: () => client.lease.session() }, () => {});
+    await expect(joining).rejects.toMatchObject(failure(Code.failedPrecondition, 'belongs to a service'));
+  }));
+
+it('adds missing lanes and the fence again', () =>
+  inScene(async ({ client }) => {
+    const [diary, group] = [diaryOf(client), client.ownership.group('diary')];
+    await (await diary.serve()).close();
+    await group.remove(['.lane-03']);
+    await client.kv.delete('diary/.group/workers/fence');
+    await diary.serve();
+    expect(await group.resources()).toHaveLength(64);
+    expect(await client.kv.get('diary/.group/workers/fence')).toBeDefined();
+  }));
+
+it('adopts the sends of an old caller once for each ID, and removes added cells', () =>
+  inScene(async ({ client, sleep }) => {
+    const [diary, group, old] = [diaryOf(client), client.ownership.group('diary'), new OldProgram(client)];
+    await diary.serve();
+    await group.add(['b', 'c']);
+    await diary.send('a').note('new', { id: 'shared' });
+    for (const [text, id] of [
+      ['new', 'shared'],
+      ['old', 'own'],
+      ['old', 'own'],
+    ] as const) {
+      await old.send('a', [text], {}, id);
+      await sleep(1_000);
+    }
+    expect(await diary.at('a').notes()).toEqual(['new', 'old']);
+    expect(await collect(diary.sends('a'))).toEqual([]);
+    expect(await group.resources()).toHaveLength(64);
+    expect(await keysOfCells(client)).toEqual([]);
+  }));
+
+it('works at a full quota, and stops with a clear error if its reserve is used up too', () =>
+  inScene(async ({ client }) => {
+    const old = new OldProgram(client);
+    const limitKeys = (keys: number): Promise<unknown> =>
+      client.call(LimitsService.set, { limit: { name: 'diary', prefix: Buffer.from('diary/'), keys } }, 'write');
+    const cells = Array.from({ length: 200 }, (_, i) => `cell-${i}`);
+    // The wake-up of each cell adds two keys, which the reserve cannot hold for all of them.
+    await Promise.all(cells.map((cell) => old.put(`${cell}/owner/timers/far`, { method: 'note', dueMs: DISTANT_MS })));
+    await limitKeys(200);
+    const diary = diaryOf(client);
+    await expect(diary.serve()).rejects.toMatchObject(failure(Code.resourceExhausted, 'continues when a worker tries'));
+    expect((await keysOfCells(client)).length).toBeLessThan(100);
+    await limitKeys(400);
+    await diary.serve();
+    expect(await keysOfCells(client)).toEqual([]);
+  }));
