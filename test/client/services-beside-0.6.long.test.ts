@@ -3,6 +3,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, Code, type Session, typed } from '../../src/client/index.js';
 import { startCluster } from '../../src/node/embedded.js';
+import { connect, Fixture } from '../formats/fixture.js';
+import { THIS_RELEASE } from '../formats/release.js';
+import { continueDiary, SERVICES_MEMBER } from '../formats/services.js';
+import { releaseOf } from '../formats/writer/earlier-release.js';
 import { clientOf, hasRelease, RELEASE_0_6 } from '../support/harness/release.js';
 import { LONG_WAIT, until } from '../support/harness/wait.js';
 
@@ -116,5 +120,19 @@ describe.runIf(hasRelease(RELEASE_0_6))('beside 0.6.0', () => {
     await expect.poll(() => bank.at('a').paid(), LONG_WAIT).toEqual([1, 2]);
     expect(oldWorker.owned).toEqual([]);
     await oldWorker.close();
+  });
+
+  it('a snapshot from before the upgrade brings the service back to 0.6.0', async () => {
+    await using fixture = Fixture.unpack('services-0.6.0');
+    const members = await fixture.start(THIS_RELEASE, [SERVICES_MEMBER]);
+    await fixture.kvctl(THIS_RELEASE, `--endpoints=${members[0]?.endpoint}`, 'snapshot', 'save', 'before.db');
+    using upgraded = connect(THIS_RELEASE, members);
+    const results = await continueDiary(THIS_RELEASE, upgraded);
+    await fixture.kill();
+
+    await fixture.restore(THIS_RELEASE, 'restored', 'snapshot', 'restore', 'before.db');
+    const old = await releaseOf(RELEASE_0_6);
+    using client = connect(old, await fixture.start(THIS_RELEASE, ['restored']));
+    expect(await continueDiary(old, client)).toEqual(results);
   });
 });

@@ -11,6 +11,7 @@ import {
 import { writeCluster, writeDowngraded } from './clusters.js';
 import { writeRecipes } from './recipes.js';
 import { writeSegmentPages } from './segment-pages.js';
+import { writeServices } from './services.js';
 
 export const WRITERS = new Map<string, (name: string) => Promise<void>>([
   ['cluster-0.1.0', (name) => writeCluster(name, RELEASE_0_1)],
@@ -23,5 +24,6 @@ export const WRITERS = new Map<string, (name: string) => Promise<void>>([
   ['downgraded-to-2', (name) => writeDowngraded(name, RELEASE_0_6, 2)],
   ['downgraded-to-4', (name) => writeDowngraded(name, RELEASE_0_6, 4)],
   ['recipes-0.5.0', (name) => writeRecipes(name, RELEASE_0_5)],
+  ['services-0.6.0', (name) => writeServices(name, RELEASE_0_6)],
   ['segment-pages-0.6.0', (name) => writeSegmentPages(name, RELEASE_0_6)],
 ]);

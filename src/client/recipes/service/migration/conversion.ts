@@ -86,7 +86,7 @@ function dueMsOf({ wallMs }: Converting, { kind, record }: Entry): number | unde
 }
 
 /** `order` is the position in the transaction, because the timers and retries in it get one revision. */
-function valueOf(converting: Converting, entry: Entry, order: number, inputHash?: string): Uint8Array {
+function newValueOf(converting: Converting, entry: Entry, order: number, inputHash?: string): Uint8Array {
   const { kv, record } = entry;
   const { keepsResult: _keepsResult, failed, ...kept } = record;
   if (record.malformed !== undefined && failed !== true) return kv.value;
@@ -101,7 +101,7 @@ function moveSend(converting: Converting, keys: CellKeys, entry: Entry, order: n
   const inputHash = record.keepsResult === true ? hashOfInput(kv.value) : undefined;
   const waiting = record.dueMs === undefined ? `${keys.sends}${stampAt(kv.modRevision, record)}/` : keys.retries;
   const key = under(record.failed === true ? `${keys.dead}sends/` : waiting, entry);
-  const write = put(key, valueOf(converting, entry, order, inputHash), kv);
+  const write = put(key, newValueOf(converting, entry, order, inputHash), kv);
   if (inputHash === undefined) return write;
   const marker = under(keys.ids, entry);
   return onlyIf([when.missing(marker)], write, put(marker, inputHash, kv));
@@ -124,7 +124,7 @@ function newKeysOf(converting: Converting, entry: Entry, order: number): Request
       return name.indexOf('/') === name.length - 1 ? [] : [unlessNewer(under(keys.state, entry), entry)];
     case 'timer': {
       const key = under(record.failed === true ? `${keys.dead}timers/` : keys.timers, entry);
-      return [put(key, valueOf(converting, entry, order), kv)];
+      return [put(key, newValueOf(converting, entry, order), kv)];
     }
     case 'result':
       return [unlessNewer(keys.result(...methodAndId(entry)), entry)];
