@@ -99,7 +99,7 @@ export const serviceErrors = {
   /** The result that a caller of 0.6.0 finds. */
   callMoved: (cell: string, id: string): RpcError =>
     new RpcError(
-      Code.unavailable,
+      Code.unknown,
       `the outcome of the call to ${quoted(cell)} is unknown, because the service was upgraded: upgrade this program too, and repeat the call with the ID ${quoted(id)}`,
       false,
     ),

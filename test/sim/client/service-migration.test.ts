@@ -56,7 +56,7 @@ it('leaves an old caller an error that does not deny the effect, and its earlier
       error: {
         name: 'RpcError',
         retryable: false,
-        ...failure(Code.unavailable, 'unknown, because the service was upgraded'),
+        ...failure(Code.unknown, 'unknown, because the service was upgraded'),
       },
     });
     expect(await client.kv.getText('diary/a/results/note/unread')).toBe('{"value":1}');

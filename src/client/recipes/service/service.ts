@@ -8,7 +8,6 @@ import { Collection } from '../../collection/collection.js';
 import { admitDirectWrite } from '../../connection/direct-writes.js';
 import type { CallOptions } from '../../connection/options.js';
 import type { StmAttempt } from '../../stm/stm.js';
-import { NearCache } from '../../watch/near-cache.js';
 import { type GroupAccess, resourceId } from '../ownership/context.js';
 import { CellSends, type SendStatus } from './caller/dead-letters.js';
 import { explainingDenial } from './caller/denials.js';
@@ -144,8 +143,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
     readonly [Name in keyof Collections]: Collection<Output<Collections[Name]>, Input<Collections[Name]>>;
   } {
     check('cell', cell, resourceId);
-    const { connection, kv, watches, layout } = this.#calling;
-    const access = { connection, kv, watches, cache: NearCache.open.bind(NearCache, connection, kv, watches) };
+    const { collectionAccess: access, layout } = this.#calling;
     const keys = keysOf(layout, cell);
     const collectionsOf = (kind: 'state' | 'stored') =>
       [...this.#definition[kind]].map(([name, schema]) => [
@@ -187,7 +185,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
 
   /**
    * Joins the group, and serves the cells of a share of its lanes, balanced by their calls. Rejects if the worker cannot be registered, and with
-   * FAILED_PRECONDITION if the group has another service.
+   * FAILED_PRECONDITION if the group has another service, or workers of 0.6.0. It first moves the keys of that release, however long that takes.
    */
   async serve(options: ServeOptions = {}): Promise<CellWorker> {
     return await explainingDenial(this.#calling, serve(this.#calling, this.#definition, options));

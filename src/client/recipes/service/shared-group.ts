@@ -1,10 +1,11 @@
 // What all objects of a service share on one connection. It outlasts them, because a program may define its service again for every call.
 
+import type { CollectionAccess } from '../../collection/collection.js';
 import type { Connection } from '../../connection/connection.js';
 import type { GroupAccess } from '../ownership/context.js';
 import { Caller, type Calling } from './caller/caller.js';
 import { Sender } from './caller/sender.js';
-import { UpgradeGate } from './migration/upgrade.js';
+import { gatedAccess, UpgradeGate } from './migration/upgrade.js';
 import { Copies } from './reads/copies.js';
 import { Queries } from './reads/queries.js';
 import { Expiry } from './stored/expiry.js';
@@ -16,6 +17,7 @@ export interface SharedGroup extends Calling {
   readonly reads: LaneReads;
   readonly copies: Copies;
   readonly queries: Queries;
+  readonly collectionAccess: CollectionAccess;
 }
 
 const groupsByConnection = new WeakMap<Connection, Map<string, SharedGroup>>();
@@ -25,7 +27,16 @@ function createGroup(access: GroupAccess, closed: AbortSignal): SharedGroup {
   const calling: Calling = { ...access, closed, expiry, upgrade: new UpgradeGate(access) };
   const [reads, copies] = [laneReads(access), new Copies(access, closed)];
   const queries = new Queries(calling, copies, reads);
-  return { ...calling, caller: new Caller(calling), sender: new Sender(calling), reads, copies, queries };
+  const collectionAccess = gatedAccess(access, calling.upgrade);
+  return {
+    ...calling,
+    caller: new Caller(calling),
+    sender: new Sender(calling),
+    reads,
+    copies,
+    queries,
+    collectionAccess,
+  };
 }
 
 export function sharedGroupOf(access: GroupAccess, closed: AbortSignal): SharedGroup {

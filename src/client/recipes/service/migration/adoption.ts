@@ -2,6 +2,7 @@
 // them to its lane, and removes the cell again. [compat:data]
 
 import { SpaceReserve } from '../../../../../proto/gen/rpc.js';
+import { serviceErrors } from '../../../../errors/service.js';
 import { prefixEnd } from '../../../base/bytes.js';
 import { op, Txn, when } from '../../../kv/txn.js';
 import { firstEvent } from '../../../watch/watcher.js';
@@ -10,6 +11,7 @@ import type { OwnedResource } from '../../ownership/owned.js';
 import { Mover } from './mover.js';
 import { refusePlacedCells } from './obstacles.js';
 import { type OldKey, oldKeysUnder, oldWorkPrefixes, type Send } from './old-keys.js';
+import { readGroup } from './prepare.js';
 
 /** The handler of a resource that is no lane, which an old caller or `group.add` has added. It returns when the resource's signal aborts. */
 export async function adoptCell(access: GroupAccess, resource: OwnedResource): Promise<void> {
@@ -38,6 +40,9 @@ async function* movableKeys(access: GroupAccess, { id, signal }: OwnedResource, 
   let isChecked = false;
   for await (const page of oldKeysUnder(access, access.layout.prefix(id), send)) {
     if (!isChecked && page.some(({ kind }) => kind !== 'owner')) {
+      // After a restore, the cell may belong to a group that old workers serve again.
+      const { format } = await send(() => readGroup(access, signal));
+      if (format.state !== 'current') throw serviceErrors.notUpgraded(access.layout.name);
       await send(() => refusePlacedCells(access, signal, id));
       isChecked = true;
     }

@@ -6,6 +6,7 @@
 import type { KeyValue } from '../../../../../proto/gen/kv.js';
 import type { CompareInit, RequestOpInit } from '../../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../../errors/service.js';
+import { keyOfName, textOfName } from '../../../base/bytes.js';
 import { op, when } from '../../../kv/txn.js';
 import type { Layout } from '../../ownership/layout.js';
 import { hashOfInput } from '../stored/input-hash.js';
@@ -13,7 +14,7 @@ import { type CellKeys, keysOf, splitName } from '../stored/keys.js';
 import { encodeError, isFailure } from '../stored/results.js';
 import { decodeSend, encodeSend, type SendRecord } from '../stored/sends.js';
 import { MOVED, stampOf } from '../stored/stamps.js';
-import { bytesOf, type OldKey, oldResultKey } from './old-keys.js';
+import { type OldKey, oldResultKey } from './old-keys.js';
 
 /** The largest sequence that fits in a stamp. */
 const ORDER_MAX = 36 ** 8 - 1;
@@ -55,9 +56,9 @@ const onlyIf = (compare: CompareInit[], ...success: RequestOpInit[]): RequestOpI
 const put = (key: string | Uint8Array, value: string | Uint8Array, { lease }: KeyValue): RequestOpInit =>
   op.put(key, value, lease === 0n ? {} : { lease });
 
-const under = (prefix: string, { name }: OldKey): Buffer => Buffer.concat([Buffer.from(prefix), bytesOf(name)]);
+const under = (prefix: string, { name }: OldKey): Buffer => Buffer.concat([Buffer.from(prefix), keyOfName(name)]);
 
-const methodAndId = ({ name }: OldKey): [method: string, id: string] => splitName(bytesOf(name).toString());
+const methodAndId = ({ name }: OldKey): [method: string, id: string] => splitName(textOfName(name));
 
 /** The later of two writes stays. */
 const unlessNewer = (key: string | Uint8Array, { kv }: Entry): RequestOpInit =>

@@ -5,14 +5,14 @@
 // keeps the other workers waiting, which only saves work: see mover.ts.
 
 import { type RequestOpInit, SpaceReserve } from '../../../../../proto/gen/rpc.js';
-import { FROM_KEY, prefixEnd } from '../../../base/bytes.js';
+import { FROM_KEY, keyOfName, prefixEnd } from '../../../base/bytes.js';
 import { WRITES_PER_TXN_MAX } from '../../../base/limits.js';
 import { op, when } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { commitRepeatable } from '../../shared/commits.js';
 import { encodeFormat, formatKeyOf, type MigrationProgress } from './format.js';
 import { Mover } from './mover.js';
-import { bytesOf, type OldKey, oldKeysUnder } from './old-keys.js';
+import { type OldKey, oldKeysUnder } from './old-keys.js';
 
 const PUBLISH_EVERY_MS = 1_000;
 const WARN_EVERY_MS = 10_000;
@@ -71,7 +71,7 @@ export class Migration {
       const owners = page.filter(({ kind }) => kind === 'owner');
       total += page.length - owners.length;
       for (let at = 0; at < owners.length; at += WRITES_PER_TXN_MAX) {
-        const deletions = owners.slice(at, at + WRITES_PER_TXN_MAX).map(({ key }) => op.delete(bytesOf(key)));
+        const deletions = owners.slice(at, at + WRITES_PER_TXN_MAX).map(({ key }) => op.delete(keyOfName(key)));
         await this.#publish(encodeFormat(this.#progress), ...deletions);
       }
     }

@@ -6,6 +6,7 @@
 import { SpaceReserve } from '../../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../../errors/service.js';
 import { Code, errors, isBeyondMemoryBudget, RpcError } from '../../../../errors.js';
+import { keyOfName } from '../../../base/bytes.js';
 import { wallMs } from '../../../base/environment.js';
 import { uniqueId } from '../../../base/random.js';
 import { isTransient, persistently } from '../../../base/timing.js';
@@ -16,7 +17,7 @@ import { utf8 } from '../../shared/reader.js';
 import { Expiry } from '../stored/expiry.js';
 import { RESULT_SECONDS } from '../stored/results.js';
 import { convert, type Entry, entryOf, needsMove } from './conversion.js';
-import { bytesOf, type OldKey, type Send } from './old-keys.js';
+import type { OldKey, Send } from './old-keys.js';
 import { areOfOneCommit, chunksOf, roundsOf } from './order.js';
 
 /** Each key is a nested transaction, which may use what this leaves of the server's 128 operations. */
@@ -82,7 +83,7 @@ export class Mover {
     const entries: Entry[] = [];
     for (let at = 0; at < keys.length;) {
       const some = keys.slice(at, at + this.#keysPerTxn);
-      const txn = this.#access.kv.txn().do(...some.map(({ key }) => op.get(bytesOf(key))));
+      const txn = this.#access.kv.txn().do(...some.map(({ key }) => op.get(keyOfName(key))));
       const response = await this.send((options) =>
         txn.commit(options).catch((error: unknown) => {
           if (!isBeyondMemoryBudget(error) || !this.#shrinksBelow(some.length)) throw error;

@@ -11,7 +11,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import type { KeyValue } from '../../../../../proto/gen/kv.js';
-import { FROM_KEY, nameOf, prefixEnd } from '../../../base/bytes.js';
+import { FROM_KEY, keyOfName, nameOf, prefixEnd } from '../../../base/bytes.js';
 import { op } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { isLane } from '../../ownership/lanes.js';
@@ -47,10 +47,8 @@ export interface OldKey {
   readonly modRevision: number;
 }
 
-export const bytesOf = (name: string): Buffer => Buffer.from(name, 'latin1');
-
 export const oldResultKey = (layout: Layout, { cell, name }: OldKey): Buffer =>
-  Buffer.concat([Buffer.from(`${layout.prefix(cell)}results/`), bytesOf(name)]);
+  Buffer.concat([Buffer.from(`${layout.prefix(cell)}results/`), keyOfName(name)]);
 
 /** The prefixes of the keys for which a cell needs an owner. */
 export const oldWorkPrefixes = (layout: Layout, cell: string): string[] =>

@@ -2,4 +2,5 @@
 
 export { adoptCell } from './adoption.js';
 export { UpgradeGate } from './gate.js';
+export { gatedAccess } from './gated-collections.js';
 export { prepareGroup } from './prepare.js';
