@@ -7,6 +7,7 @@ import { isUsingReserve } from '../../../src/client/connection/reserve-context.j
 import { type Client, op, type SagaStep, typed } from '../../../src/client/index.js';
 import { errors, isQuotaFull } from '../../../src/errors.js';
 import { limits } from '../../../src/limits.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { inScene } from './recipe-scene.js';
 
 const QUIET = { onError: (): void => {} };
@@ -293,7 +294,7 @@ it('a direct call is refused at once at a full quota, also after the response to
     await doubtful;
     await expect(add('other')).rejects.toSatisfy(isQuotaFull);
     // Only a stored error stops a commit that is still on its way.
-    const stored = await client.kv.prefix('app/cells/one/results/');
+    const stored = await client.kv.prefix(cellKeys('app/cells', 'one').results);
     expect(stored.kvs.map(({ value }) => String(value).includes('raise the limit')).filter(Boolean)).toHaveLength(1);
   }));
 

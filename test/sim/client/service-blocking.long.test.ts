@@ -3,10 +3,15 @@
 import { expect, it } from 'vitest';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
 import { type Client, Code, typed } from '../../../src/client/index.js';
+import { stampOf } from '../../../src/client/recipes/service/stored/stamps.js';
 import { FIVE, regionsTest } from '../../support/harness/regions-test.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { inScene } from './recipe-scene.js';
 
 const onError = (): void => {};
+const KEYS = cellKeys('cells', 'a');
+/** A placement rule for this prefix keeps the lane of `cell` apart from its group. */
+const lanePrefixOf = (cell: string): string => cellKeys('cells', cell).lane.prefix;
 
 const cellsOf = (client: Client) => {
   const cells = client.ownership.group('cells').service({
@@ -48,7 +53,7 @@ const cellsOf = (client: Client) => {
 };
 
 const timerOf = async (client: Client): Promise<unknown> =>
-  JSON.parse((await client.kv.getText('cells/a/owner/timers/t')) ?? 'null');
+  JSON.parse((await client.kv.getText(`${KEYS.timers}t`)) ?? 'null');
 
 regionsTest('a timer that a placement rule refuses has failed', FIVE, async (scene) => {
   const client = scene.client('eu');
@@ -62,19 +67,16 @@ regionsTest('a timer that a placement rule refuses has failed', FIVE, async (sce
   await scene.wait(worker.close());
 });
 
-regionsTest('a cell with a placement rule of its own takes sends and timers, and stays', FIVE, async (scene) => {
+regionsTest('a cell whose lane has a placement rule of its own takes sends and timers', FIVE, async (scene) => {
   const client = scene.client('eu');
-  for (const cell of ['a', 'b', 'c']) await scene.wait(client.placement.set(`cells/${cell}/`, { regions: ['eu'] }));
+  for (const cell of ['a', 'b', 'c']) await scene.wait(client.placement.set(lanePrefixOf(cell), { regions: ['eu'] }));
   const cells = cellsOf(client);
   const worker = await scene.wait(cells.serve({ onError }));
   await scene.wait(cells.at('a').countLater());
   await scene.wait(cells.send('b').count());
   await scene.wait(cells.at('a').forward('c'));
   await scene.cluster.world.advance(130_000);
-  expect(worker.owned.sort()).toEqual(['a', 'b', 'c']);
   for (const cell of ['a', 'b', 'c']) expect(await scene.wait(cells.at(cell).total())).toBe(1);
-  await scene.wait(client.ownership.group('cells').remove(['b']));
-  await scene.cluster.world.advance(2_000);
   await scene.wait(cells.send('b').count());
   await scene.cluster.world.advance(2_000);
   expect(await scene.wait(cells.at('b').total())).toBe(2);
@@ -83,7 +85,7 @@ regionsTest('a cell with a placement rule of its own takes sends and timers, and
 
 regionsTest('a placed cell takes a send from another service', FIVE, async (scene) => {
   const client = scene.client('eu');
-  for (const prefix of ['cells/a/', 'post/']) await scene.wait(client.placement.set(prefix, { regions: ['eu'] }));
+  for (const prefix of [KEYS.lane.prefix, 'post/']) await scene.wait(client.placement.set(prefix, { regions: ['eu'] }));
   const cells = cellsOf(client);
   const post = client.ownership
     .group('post')
@@ -98,16 +100,16 @@ regionsTest('a placed cell takes a send from another service', FIVE, async (scen
 
 regionsTest('a placed cell takes a send whose ID has failed before', FIVE, async (scene) => {
   const client = scene.client('eu');
-  await scene.wait(client.placement.set('cells/a/', { regions: ['eu'] }));
+  await scene.wait(client.placement.set(KEYS.lane.prefix, { regions: ['eu'] }));
   const cells = cellsOf(client);
   const worker = await scene.wait(cells.serve({ onError }));
   await expect(scene.wait(cells.at('a').fail(0, { id: 'x' }))).rejects.toThrow('failed');
   await scene.wait(cells.send('a').fail(0, { id: 'x' }));
-  expect(await scene.wait(client.kv.getText('cells/a/owner/sends/fail/x'))).toBeDefined();
+  expect(await scene.wait(client.kv.getText(`${KEYS.ids}fail/x`))).toBeDefined();
   await scene.wait(worker.close());
 });
 
-regionsTest('a call that a placement rule refuses makes no cell of another call permanent', FIVE, async (scene) => {
+regionsTest('a call that a placement rule refuses does not fail the others of its commit', FIVE, async (scene) => {
   const client = scene.client('eu');
   await scene.wait(client.placement.set('cells/', { regions: ['eu'] }));
   const cells = cellsOf(client);
@@ -116,8 +118,8 @@ regionsTest('a call that a placement rule refuses makes no cell of another call 
   await scene.wait(cell.count());
   const settled = await scene.wait(Promise.allSettled([cell.count(), cell.forward('b'), cell.deleteKey('other/k')]));
   expect(settled.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'rejected']);
-  await scene.cluster.world.advance(130_000);
-  expect(worker.owned).toEqual([]);
+  await scene.cluster.world.advance(2_000);
+  expect(await scene.wait(cells.at('b').total())).toBe(1);
   await scene.wait(worker.close());
 });
 
@@ -144,7 +146,9 @@ for (const [verb, later, timeoutMs] of [
         await scene.wait(cells.at('a').count('all', { timeoutMs }));
         await scene.cluster.world.advance(1_000);
       }
-      expect(await scene.wait(timerOf(client))).toMatchObject({ failures: expect.any(Number) });
+      // Waiting for the store is no failed attempt.
+      expect(await scene.wait(timerOf(client))).toMatchObject({ input: 'far/k' });
+      expect(await scene.wait(timerOf(client))).not.toHaveProperty('failures');
       await scene.wait(worker.close());
     },
   );
@@ -154,18 +158,20 @@ it('calls pass a send whose failure cannot be stored, and the send stays', () =>
     const cells = cellsOf(client);
     await using _worker = await cells.serve({ onError });
     await expect(cells.send('a').fail('y'.repeat(2 ** 20))).rejects.toThrow('at most 1 MiB');
-    await client.kv.put('cells/a/owner/sends/fail/large', JSON.stringify({ input: 'y'.repeat(1.5 * 2 ** 20 - 100) }));
-    await client.kv.put('cells/a/owner/sends/fail/odd', '{"input":1e999}');
+    const keyOf = (sequence: number): string => `${KEYS.sends}${stampOf(1, sequence, 'test')}/fail`;
+    await client.kv.put(keyOf(0), JSON.stringify({ input: 'y'.repeat(1.5 * 2 ** 20 - 130) }));
+    await client.kv.put(keyOf(1), '{"input":1e999}');
     for (let i = 0; i < 3; i++) {
       await cells.at('a').count();
       await sleep(6_000);
     }
-    expect((await client.kv.prefix('cells/a/owner/sends/', { countOnly: true })).count).toBe(2);
+    expect(await Array.fromAsync(cells.sends('a'), ({ state }) => state)).toEqual(
+      expect.arrayContaining(['pending', 'retrying']),
+    );
   }));
 
 it('the cancellation of a missing timer delays no call', () =>
   inScene(async ({ client, sleep }) => {
-    await client.ownership.group('cells').add(['a']);
     await using worker = await cellsOf(client).serve();
     await sleep(5_000);
     for (const id of ['1', '2']) await worker.handle('a', 'cancel', undefined, { id, timeoutMs: 100 });

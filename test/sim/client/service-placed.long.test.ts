@@ -1,4 +1,4 @@
-// Calls that set timers and send to cells, of which some have a placement rule that keeps them apart from their group.
+// Calls that set timers and send to cells, of which one has a placement rule that keeps its lane apart from its group.
 //
 // Invariant: without a fault, the method of a lone call runs once, after any pause. Each send and timer takes effect once.
 
@@ -7,10 +7,11 @@ import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { type Client, typed } from '../../../src/client/index.js';
 import { FIVE, regionsTest } from '../../support/harness/regions-test.js';
 import { seeds } from '../../support/seeds.js';
+import { cellKeys } from '../../support/service-keys.js';
 
 const CELLS = ['a', 'b', 'c'];
 const CALLS = 6;
-/** Idle cells leave their group after two minutes. */
+/** Idle cells leave the worker's memory after two minutes. */
 const PAUSES_MS = [1_000, 1_000, 5_000, 130_000];
 
 const cellsOf = (client: Client, onRun: () => void) =>
@@ -37,10 +38,10 @@ for (const seed of seeds(2))
     const random = new SimRandom(seed);
     const pick = <T>(choices: readonly T[]): T => choices[random.below(choices.length)] as T;
     const client = scene.client('eu');
-    // A commit cannot span two placed cells, so only one is placed, and it sends only to itself.
+    // A commit cannot span two placed lanes, so only one is placed, and it sends only to itself.
     const placed = pick(CELLS);
     const others = CELLS.filter((cell) => cell !== placed);
-    await scene.wait(client.placement.set(`cells/${placed}/`, { regions: ['eu'] }));
+    await scene.wait(client.placement.set(cellKeys('cells', placed).lane.prefix, { regions: ['eu'] }));
     let runs = 0;
     const cells = cellsOf(client, () => runs++);
     const errors: unknown[] = [];

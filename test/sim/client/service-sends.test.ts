@@ -3,9 +3,13 @@
 import { describe, expect, it } from 'vitest';
 import { type Client, Code, type FinishedCall, type Keys, typed } from '../../../src/client/index.js';
 import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/stored/sends.js';
+import { stampOf } from '../../../src/client/recipes/service/stored/stamps.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { inScene } from './recipe-scene.js';
+import { keysOfCell, storeTimer } from './service-store.js';
 
 const IDLE_MS = 120_000;
+const KEYS = cellKeys('journal', 'a');
 const onError = (): void => {};
 
 /** `broken` has the notes for which `note` throws. */
@@ -58,7 +62,7 @@ describe('a send', () => {
       await using _worker = await journal.serve();
       await sleep(1_000);
       expect(await journal.at('a').texts()).toEqual(['c', 'b', 'a']);
-      expect((await keysUnder(client, 'journal/a/')).filter((key) => /sends|results/.test(key))).toEqual([]);
+      expect((await keysOfCell(client, KEYS)).filter((key) => /sends|results|replies|ids/.test(key))).toEqual([]);
     }));
 
   it('with an ID is safe to repeat, and has the result of a call with that ID', () =>
@@ -127,14 +131,13 @@ describe('a send', () => {
     inScene(async ({ client, sleep }) => {
       const journal = journalOf(client);
       await using _worker = await journal.serve({ onError });
-      await client.kv.put('journal/a/owner/sends/note/1', 'text');
-      await client.kv.put('journal/a/owner/timers/1', '{"method":"note","dueMs":"soon"}');
+      await client.kv.put(`${KEYS.sends}${stampOf(1, 0, 'test')}/note/1`, 'text');
+      await storeTimer(client, KEYS, '1', { method: 'note', dueMs: 'soon' });
       await journal.at('a').note('good');
       await sleep(5_000);
       expect(await journal.at('a').texts()).toEqual(['good']);
       for (const key of ['sends/note/1', 'timers/1'])
-        expect(JSON.parse((await client.kv.getText(`journal/a/owner/${key}`)) ?? '')).toMatchObject({
-          failed: true,
+        expect(JSON.parse((await client.kv.getText(KEYS.dead + key)) ?? '')).toMatchObject({
           failures: 1,
         });
     }));
@@ -146,7 +149,7 @@ describe('a send', () => {
       for (let i = 0; i < 10; i++) await Promise.all(Array.from({ length: 1_020 }, () => send('a')));
       await expect(send('a')).rejects.toMatchObject({ code: Code.resourceExhausted, retryable: true });
       await send('b');
-      await client.kv.deletePrefix('journal/a/owner/sends/');
+      await client.kv.deletePrefix(KEYS.sends);
       await sleep(1_000);
       await send('a');
     }));
@@ -170,8 +173,8 @@ describe('a send to another service', () => {
     inScene(
       async ({ client, sleep }) => {
         const [journal, post] = [journalOf(client), postOf(client)];
-        await using _post = await post.serve();
-        await using _journal = await journal.serve();
+        await using postWorker = await post.serve();
+        await using journalWorker = await journal.serve();
         await expect(post.at('a').forward({ to: ['c'], texts: ['lost'], fails: true })).rejects.toThrow('failed');
         // The sender has a timer from here on, and the name of one of its targets.
         await post.at('a').forward({ to: [], texts: [] });
@@ -179,9 +182,8 @@ describe('a send to another service', () => {
         await Promise.all(texts.map((pair) => post.at('a').forward({ to: ['a', 'b'], texts: pair })));
         await sleep(3_000);
         for (const cell of ['a', 'b']) expect(await journal.at(cell).texts()).toEqual(texts.flat());
-        expect(await keysUnder(client, 'journal/.group/resources/')).toEqual(['a', 'b']);
-        expect(await keysUnder(client, 'post/.group/resources/')).toEqual(['a']);
-        expect(await keysUnder(client, 'journal/c/')).toEqual([]);
+        expect([journalWorker.owned.toSorted(), postWorker.owned]).toEqual([['a', 'b'], ['a']]);
+        expect(await keysOfCell(client, cellKeys('journal', 'c'))).toEqual([]);
       },
       1,
       count,
@@ -293,10 +295,10 @@ describe('a timer', () => {
       await using _next = await journal.serve();
       await sleep(30_000);
       expect(await journal.at('a').texts()).toEqual(['kept']);
-      expect(await keysUnder(client, 'journal/a/owner/timers/')).toEqual(['distant']);
+      expect(await keysUnder(client, KEYS.timers)).toEqual(['distant']);
     }));
 
-  it('keeps its cell in the group, until it has gone', () =>
+  it('runs although its cell has been idle, as does a later send', () =>
     inScene(async ({ client, sleep }) => {
       const journal = journalOf(client);
       await using worker = await journal.serve();
@@ -315,15 +317,16 @@ describe('a timer', () => {
       const journal = journalOf(client, new Set(['bad']));
       await using _worker = await journal.serve({ onError });
       await journal.at('a').note('start');
-      const key = 'journal/a/owner/timers/t';
-      await client.kv.put(key, JSON.stringify({ method: 'note', input: 'bad', failures: SEND_ATTEMPTS_MAX - 2 }));
+      const key = `${KEYS.dead}timers/t`;
+      await storeTimer(client, KEYS, 't', { method: 'note', input: 'bad', failures: SEND_ATTEMPTS_MAX - 2 });
       await sleep(280_000);
       const stored = JSON.parse((await client.kv.getText(key)) ?? '');
-      expect(stored).toMatchObject({ failed: true, failures: SEND_ATTEMPTS_MAX, error: 'bad is broken' });
+      expect(stored).toMatchObject({ failures: SEND_ATTEMPTS_MAX, error: 'bad is broken' });
       expect(await journal.at('a').has('t')).toBe(false);
       await journal.at('a').remind({ name: 't', ms: 0, text: 'good' });
       await sleep(1_000);
       expect(await journal.at('a').texts()).toEqual(['start', 'good']);
+      expect(await client.kv.getText(key)).toBeUndefined();
     }));
 });
 

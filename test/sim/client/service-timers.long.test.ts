@@ -7,17 +7,19 @@ import { restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
 import { AlarmAction, AlarmType, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
-import { type Client, type Keys, typed } from '../../../src/client/index.js';
+import { type Client, type Keys, op, typed } from '../../../src/client/index.js';
 import { SEND_ATTEMPTS_MAX, type SendRecord } from '../../../src/client/recipes/service/stored/sends.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { promote, withStandby } from '../backup/two-sites.js';
 import { inScene, type Scene } from './recipe-scene.js';
+import { keysOfCell, storeTimer } from './service-store.js';
 
 const QUIET = { onError: (): void => {} };
 const HOUR_MS = 3_600_000;
 /** An owner notices a jump of its clock within this time. */
 const JUMP_NOTICED_MS = 11_000;
-const TIMERS = 'journal/a/owner/timers/';
-const SENDS = 'journal/a/owner/sends/';
+const KEYS = cellKeys('journal', 'a');
+const TIMERS = KEYS.timers;
 
 /** Runs inside `note`, between its read and its write. */
 type During = (text: string) => unknown;
@@ -126,7 +128,10 @@ describe('a timer and the state of its cell', () => {
         await journal.at(cell).note('data');
         await journal.at(cell).remind({ name: 'later', ms: 2_000 });
       }
-      await client.kv.deletePrefix('journal/a/');
+      await client.kv
+        .txn()
+        .do(...(await keysOfCell(client, KEYS)).map((key) => op.delete(key)))
+        .commit();
       await journal.at('ab').erase([]);
       await sleep(5_000);
       await journal.at('a').note('anew');
@@ -248,10 +253,11 @@ describe('the failure of a timer', () => {
       await using _worker = await journal.serve(QUIET);
       await journal.at('a').note('start');
       const last = { method: 'note', input: 'old', failures: SEND_ATTEMPTS_MAX - 1 };
-      await client.kv.put(`${TIMERS}t`, JSON.stringify(last));
+      await storeTimer(client, KEYS, 't', last);
       await journal.at('a').remind({ name: 't', ms: 1_000, text: 'new' });
       await sleep(2_000);
       expect([await journal.at('a').texts(), await recordsUnder(client, TIMERS)]).toEqual([['start', 'new'], []]);
+      expect(await recordsUnder(client, KEYS.dead)).toEqual([]);
     }));
 
   it('in a paused owner does not hit the timer that the next owner has set', () =>
@@ -310,21 +316,21 @@ describe('the failure of a timer', () => {
 
 describe('a method that crashes its process', () => {
   it.each([
-    ['timer', TIMERS],
-    ['send', SENDS],
+    ['timer', `${KEYS.dead}timers/`],
+    ['send', `${KEYS.dead}sends/`],
   ])('ends three workers, and then its %s waits for an operator while the others run', (kind, prefix) =>
     inScene(async (scene) => {
       const journal = journalOf(scene.client);
       const crashes: Client[] = [];
       for (let i = 0; i < 5; i++) await startWorker(scene, `worker-${i}`, crashing(crashes));
-      // A send that wakes its cell counts as inherited, and would be given up one crash earlier.
+      // A send that is stored before its lane has an owner counts as inherited, and would be given up one crash earlier.
       await journal.at('a').count();
       const start = (name: string): Promise<void> =>
         kind === 'timer' ? journal.send('a').remind({ name, ms: 1_000 }) : journal.send('a').note(name);
       await Promise.all(['before', 'crash', 'after'].map(start));
       await scene.sleep(20_000);
       expect([crashes.length, await journal.at('a').texts()]).toEqual([3, ['before', 'after']]);
-      expect(await recordsUnder(scene.client, prefix)).toMatchObject([{ input: 'crash', failed: true }]);
+      expect(await recordsUnder(scene.client, prefix)).toMatchObject([{ input: 'crash' }]);
     }),
   );
 });
