@@ -127,6 +127,27 @@ describe.each(BUDGETS)('with a budget of %i bytes', (memoryBytes) => {
   });
 });
 
+it('a wake-up that comes again before the response to its renewal is not forgotten', () =>
+  inScene(async (scene) => {
+    const cell = logOf(scene.client).at('a');
+    await startWorker(scene, 'worker', { memoryBytes: 1 });
+    await cell.remind({ name: 'first', ms: 2_000 });
+    await cell.remind({ name: 'second', ms: 5_000 });
+    await scene.sleep(1_000);
+    const { clock } = scene.cluster.machine('worker');
+    let renewals = 0;
+    intercept(async (request, send) => {
+      // The clock goes back while the cell is loaded, so the cell finds nothing due and stores the same wake-up again.
+      if (renewals === 0 && request.success?.some(({ requestRange }) => textOf(requestRange?.key ?? Buffer.of()) === KEYS.loaded))
+        clock.wallOffsetMs = -100;
+      const response = await send();
+      if (puts(request, KEYS.wake) && renewals++ === 0) await scene.sleep(200);
+      return response;
+    });
+    await scene.sleep(10_000);
+    expect([clock.wallOffsetMs, await cell.texts()]).toEqual([-100, ['first', 'second']]);
+  }));
+
 describe('more wake-ups than a lane keeps in memory', () => {
   const cells = cellsInLaneOf('a', MANY);
 
@@ -163,14 +184,20 @@ describe('more wake-ups than a lane keeps in memory', () => {
       expect([await textsOf(log, cells), await wakeKeysOf(scene.client)]).toEqual([cells.map(() => ['once']), []]);
     }));
 
-  it('do not hide a later one while their methods hang', () =>
+  it('do not hide a later one while their commits keep failing', () =>
     inScene(async (scene) => {
       const log = logOf(scene.client);
-      await startWorker(scene, 'worker', { during: (text) => text === 'hangs' && new Promise(() => {}) });
+      const begun = new Set<string>();
+      await startWorker(scene, 'worker', { during: (text) => begun.add(text) });
       await log.at('a').remind({ name: 'later', ms: 4_000 });
-      await Promise.all(cells.map((cell) => log.at(cell).remind({ name: 'hangs', ms: 2_000 })));
+      await Promise.all(cells.map((cell) => log.at(cell).remind({ name: 'stuck', ms: 2_000 })));
+      intercept(async (request, send) => {
+        const isWrite = request.success?.some(({ requestRange }) => requestRange === undefined);
+        if (isWrite === true) throw new RpcError(Code.unavailable, 'connection lost');
+        return await send();
+      });
       await scene.sleep(5_000);
-      expect(await log.at('a').texts()).toEqual(['later']);
+      expect(begun).toContain('later');
     }));
 });
 

@@ -27,6 +27,8 @@ const WAITING_SENDS_MAX = 10_000;
 /** Counting costs the server as much as there are sends, so only one of so many counts those of its cell. */
 const SENDS_PER_COUNT = 32;
 const RECOUNT_MS = 1_000;
+/** A send with an older revision in its stamp would pass the backlog that other processes have stored since. */
+const REVISION_AGE_MS_MAX = 1_000;
 
 interface Item {
   readonly keys: CellKeys;
@@ -69,6 +71,8 @@ export class Sender {
   /** The two parts of a stamp. Neither falls, not even after a restore. */
   #revision = 0;
   #sequence = 0;
+  /** When the store has last told this process its revision. */
+  #revisionMs = Number.NEGATIVE_INFINITY;
 
   constructor(calling: Calling) {
     this.#calling = calling;
@@ -96,7 +100,10 @@ export class Sender {
     const { keys, method, chosen } = item;
     const remaining = sharingTimeout(environment, options);
     const passing = upgrade.pass(options);
-    if (passing !== undefined) await passing;
+    if (passing !== undefined) {
+      await passing;
+      this.#learn(upgrade.revision);
+    }
     const counting = this.#isFull(keys);
     if (counting !== undefined && (await waitForShared(environment, counting, options, 'the store did not respond')))
       throw serviceErrors.tooManySends(keys.cell, WAITING_SENDS_MAX);
@@ -141,17 +148,26 @@ export class Sender {
     return isFull;
   }
 
+  #learn(revision = 0): void {
+    this.#revision = Math.max(this.#revision, revision);
+    this.#revisionMs = this.#calling.connection.environment.nowMs();
+  }
+
   async #store(items: readonly Item[], options: CallOptions): Promise<(Mismatch | undefined)[]> {
-    const { connection, upgrade } = this.#calling;
+    const { connection, kv } = this.#calling;
     const { environment } = connection;
-    this.#revision = Math.max(this.#revision, upgrade.revision);
+    const remaining = sharingTimeout(environment, options);
+    if (environment.nowMs() - this.#revisionMs > REVISION_AGE_MS_MAX) {
+      const read = kv.txn().do(op.get((items[0] as Item).keys.lane.owner, { keysOnly: true }));
+      this.#learn((await read.commit(options)).header?.revision);
+    }
     const success = items.map((item) =>
       storeOp(item, stampOf(this.#revision, this.#sequence++, uniqueId(environment))),
     );
     const counted = items[Math.floor(environment.random() * Math.max(items.length, SENDS_PER_COUNT))];
     if (counted !== undefined) success.push(...countOps(counted.keys));
-    const { responses, header } = await commitOnce(connection, { success }, options);
-    this.#revision = Math.max(this.#revision, header?.revision ?? 0);
+    const { responses, header } = await commitOnce(connection, { success }, remaining());
+    this.#learn(header?.revision);
     if (counted !== undefined) this.#counted(counted.keys, responses.slice(items.length));
     return items.map((_, i) => {
       const nested = responses[i]?.responseTxn;
