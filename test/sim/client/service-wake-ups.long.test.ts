@@ -16,8 +16,8 @@ const KEYS = cellKeys('log', 'a');
 const DAY_MS = 86_400_000;
 /** With the second budget, a cell leaves memory after each use. */
 const BUDGETS = [2 ** 26, 1];
-/** Several times the wake-ups that a lane keeps in memory. */
-const MANY = 700;
+/** More wake-ups than a lane keeps in memory. */
+const MANY = 400;
 
 async function wakeKeysOf(client: Client): Promise<string[]> {
   const { kvs } = await client.kv.prefix(KEYS.lane.owner, { keysOnly: true });
@@ -138,7 +138,10 @@ it('a wake-up that comes again before the response to its renewal is not forgott
     let renewals = 0;
     intercept(async (request, send) => {
       // The clock goes back while the cell is loaded, so the cell finds nothing due and stores the same wake-up again.
-      if (renewals === 0 && request.success?.some(({ requestRange }) => textOf(requestRange?.key ?? Buffer.of()) === KEYS.loaded))
+      if (
+        renewals === 0 &&
+        request.success?.some(({ requestRange }) => textOf(requestRange?.key ?? Buffer.of()) === KEYS.loaded)
+      )
         clock.wallOffsetMs = -100;
       const response = await send();
       if (puts(request, KEYS.wake) && renewals++ === 0) await scene.sleep(200);

@@ -156,6 +156,7 @@ export class CellCommits {
     this.#pace = pace;
     if (action === 'answer') return await this.#answerAll(batch);
     for (const call of calls) call.leaveCommit();
+    for (const name of batch.wakeUp?.ended ?? []) this.#backlog.wakeUps.add(name);
     const [first] = calls;
     let isToBlame = true;
     if (action === 'pauseAndCatchUp') {
@@ -185,9 +186,8 @@ export class CellCommits {
 
   async #answerAll(batch: Batch): Promise<Progress> {
     const { watch, unsureCells } = this.#lane;
-    const { keys, wakeUps } = this.#backlog;
+    const { keys } = this.#backlog;
     for (const { call, answer } of batch.completed) this.#answer(call, answer);
-    for (const name of batch.wakeUp?.ended ?? []) wakeUps.delete(name);
     if (batch.wakeUp?.isScheduling === true) unsureCells.delete(keys.cell);
     if (watch.revision < batch.revision && batch.changesMemory) await watch.reached(batch.revision);
     return 'committed';

@@ -158,6 +158,8 @@ export class Batch implements RunningCell {
       wallMs: wallMs(serving.connection.environment),
     };
     this.wakeUp = moveWakeUp(this, situation);
+    // The commit may store one of them again, and that one may come before the response.
+    for (const name of this.wakeUp.ended) this.#backlog.wakeUps.delete(name);
     if (this.completed.length === 0 && this.writes.operations === 0) return 'committed';
     const operations = this.#parts.map((part) => part.op);
     this.#footprint = new Footprint(serving, keys, this, operations);
