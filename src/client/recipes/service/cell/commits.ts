@@ -127,7 +127,7 @@ export class CellCommits {
   }
 
   /** Records that a commit may have been applied. */
-  #doubt({ calls, wakeUp }: Batch, error: unknown): void {
+  #doubt({ calls, twins, wakeUp }: Batch, error: unknown): void {
     // etcd may have applied the commit that it refuses for lack of space, but it does not do so later.
     if (!errors.noSpace.is(error)) {
       this.#doubts ??= new Doubts();
@@ -136,7 +136,7 @@ export class CellCommits {
     if (wakeUp?.isScheduling === true) this.#lane.unsureCells.add(this.#backlog.keys.cell);
     for (const call of calls) {
       call.doubt();
-      this.#backlog.storedLike(call)?.doubt();
+      twins?.get(call)?.doubt();
     }
   }
 
@@ -175,10 +175,10 @@ export class CellCommits {
     return 'repeat';
   }
 
-  #answer(call: Call, answer: Answer): void {
+  #answer(call: Call, answer: Answer, twin?: Call): void {
     call.complete(answer);
     if (call.source.kind !== 'direct') return;
-    this.#backlog.storedLike(call)?.complete(answer);
+    twin?.complete(answer);
     // A stored call leaves with the event of its deletion.
     this.#backlog.removeCall(call);
     call.source.resolve(answer.result);
@@ -187,7 +187,7 @@ export class CellCommits {
   async #answerAll(batch: Batch): Promise<Progress> {
     const { watch, unsureCells } = this.#lane;
     const { keys } = this.#backlog;
-    for (const { call, answer } of batch.completed) this.#answer(call, answer);
+    for (const { call, answer } of batch.completed) this.#answer(call, answer, batch.twins?.get(call));
     if (batch.wakeUp?.isScheduling === true) unsureCells.delete(keys.cell);
     if (watch.revision < batch.revision && batch.changesMemory) await watch.reached(batch.revision);
     return 'committed';

@@ -73,6 +73,8 @@ export class Batch implements RunningCell {
   addedTimers = 0;
   /** The calls so far. Invariant: no answer is used unless `commit` has succeeded. */
   readonly completed: { readonly call: Call; readonly answer: Answer }[] = [];
+  /** The stored calls that direct ones with their IDs end. The watch may remove them from the cell before the response arrives. */
+  twins: Map<Call, Call> | undefined;
   /** Undefined until all calls have run. */
   wakeUp: WakeUpChange | undefined;
   /** The comparisons of the last request. */
@@ -218,7 +220,8 @@ export class Batch implements RunningCell {
     const { source } = call;
     // An earlier call of this commit has replaced or cancelled the timer.
     if (source.kind === 'timer' && this.writes.latest.has(source.name)) return true;
-    const receipt = new Receipt(this, call, source.kind === 'direct' ? this.#backlog.storedLike(call) : undefined);
+    const twin = source.kind === 'direct' ? this.#backlog.storedLike(call) : undefined;
+    const receipt = new Receipt(this, call, twin);
     const lease = receipt.hasResult ? await resultLease(this.lane.serving) : 0n;
     if (!this.#backlog.has(call)) return true;
     const precedent = receipt.expect();
@@ -227,6 +230,7 @@ export class Batch implements RunningCell {
     const isOnlyError = call.refusal !== undefined && this.#plan.needsStoredError(call);
     if (source.kind === 'direct' && !receipt.isStored && !isOnlyError) this.#limitReserve(SpaceReserve.HALF_RESERVE);
     call.enterCommit();
+    if (twin !== undefined) this.twins = (this.twins ?? new Map<Call, Call>()).set(call, twin);
     this.completed.push({ call, answer: receipt.record(answer, precedent, lease) });
     return true;
   }
