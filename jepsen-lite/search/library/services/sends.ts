@@ -95,7 +95,11 @@ export class SendReplay {
     const gaveUpBefore = new Set(this.waiting.values().filter((call) => this.#latest.get(call)?.isDead));
     const storedBefore = new Set(this.#stored.values().map(({ call }) => call));
     for (const change of changes) this.#follow(change, storedBefore);
+    // A send whose ID has succeeded ends without a run.
+    const isSkipped = (call: Call): boolean =>
+      call.id !== undefined && hasSucceeded(call) && !runs.some(({ run }) => run.call === call);
     for (const { run, hasThrown } of runs) {
+      if (run.call.kind !== 'call') this.#checkTurn(run, isSkipped);
       assert(!gaveUpBefore.has(run.call), `${titleOf(run.call)} has run after it had failed for good`);
       this.#replay(run, hasThrown, gaveUpBefore);
     }
@@ -162,7 +166,6 @@ export class SendReplay {
 
   #replay(run: Run, hasThrown: boolean, gaveUpBefore: ReadonlySet<Call>): void {
     const { call } = run;
-    if (call.kind !== 'call') this.#checkTurn(run);
     const waiting = new Set(this.waiting);
     waiting.delete(call);
     const timerOf = (name: string | undefined): Call | undefined =>
@@ -190,7 +193,7 @@ export class SendReplay {
   }
 
   /** Checks that a send or a timer may run now. */
-  #checkTurn({ call, number, startMs }: Run): void {
+  #checkTurn({ call, number, startMs }: Run, isSkipped: (other: Call) => boolean): void {
     const what = `${titleOf(call)} has run as ${number}`;
     assert(this.waiting.has(call), `${what}, but it had already run, been replaced or cancelled, or never been stored`);
     const earlyMs = (call.dueMs ?? 0) - startMs;
@@ -199,7 +202,7 @@ export class SendReplay {
     assert(pauseMs >= RETRY_MS_MIN, `${what}, only ${pauseMs} ms after its failure`);
     if (call.kind !== 'send') return;
     const isInLine = (other: Call): boolean =>
-      this.#latest.get(other)?.record.failures === undefined && !this.#records.requeued.has(other);
+      this.#latest.get(other)?.record.failures === undefined && !this.#records.requeued.has(other) && !isSkipped(other);
     const passed = this.waiting.values().find((other) => isAhead(other, call) && isInLine(other));
     assert(passed === undefined, `${what}, before send ${passed?.start} from the same source, which has not failed`);
   }
