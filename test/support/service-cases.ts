@@ -3,8 +3,10 @@
 import { expect, expectTypeOf } from 'vitest';
 import { z } from 'zod';
 import { Code, type Keys, MethodError, op, textOf, typed } from '../../src/client/index.js';
+import { cellKeys } from './service-keys.js';
 import { SEND_CASES } from './service-send-cases.js';
 
+const NORTH = cellKeys('cells', 'north');
 const Driver = z.object({ id: z.string() });
 
 export function dispatchOf(keys: Keys) {
@@ -79,7 +81,7 @@ export const SERVICE_CASES: Record<string, (owner: Keys, caller: Keys) => Promis
     await using _ = await dispatchOf(owner).serve();
     const north = dispatchOf(caller).at('north');
     expect(ascending(await Promise.all(upTo(200).map(() => north.count())))).toEqual(upTo(200));
-    expect((await caller.kv.get('cells/north/owner/state/counts/calls'))?.version).toBeLessThan(50);
+    expect((await caller.kv.get(`${NORTH.state}counts/calls`))?.version).toBeLessThan(50);
     expect(ascending(await Promise.all(upTo(4).map(() => north.countWithPart())))).toEqual(upTo(4));
   },
 
@@ -119,7 +121,7 @@ export const SERVICE_CASES: Record<string, (owner: Keys, caller: Keys) => Promis
     await dispatch.at('north').addDriver('ada');
     await Promise.all([free.delete('ada'), free.put('bob', { id: 'bob' }), caller.kv.put(`${free.prefix}bad`, '7')]);
     await expect(dispatch.at('north').drivers()).rejects.toMatchObject({ name: 'InvalidValueError' });
-    expect(errors).toMatchObject([{ key: 'cells/north/owner/state/free/bad' }]);
+    expect(errors).toMatchObject([{ key: `${NORTH.state}free/bad` }]);
     await dispatch.at('north').addDriver('bad');
     expect((await dispatch.at('north').drivers()).sort()).toEqual(['bad', 'bob']);
   },
@@ -193,7 +195,7 @@ export const SERVICE_CASES: Record<string, (owner: Keys, caller: Keys) => Promis
     expect([await north.drivers(), last.owned, next.sync.state]).toEqual([['zoe', 'ada'], ['north'], 'closed']);
   },
 
-  async 'runs direct calls and calls from plain keys with the same IDs'(owner, caller) {
+  async 'runs direct calls and stored calls with the same IDs'(owner, caller) {
     await using worker = await dispatchOf(owner).serve();
     const north = dispatchOf(caller).at('north');
     const direct = (id: string) => worker.handle('north', 'count', undefined, { id });
@@ -203,12 +205,10 @@ export const SERVICE_CASES: Record<string, (owner: Keys, caller: Keys) => Promis
       1, 2, 2, 2,
     ]);
     for (const [id, json] of Object.entries({ a: '{}', c: '{}', d: 'null' }))
-      await caller.kv.put(`cells/north/owner/calls/count/${id}`, json);
+      await caller.kv.put(`${NORTH.calls}count/${id}`, json);
     expect(await north.count()).toBe(4);
-    const results = await Promise.all(
-      ['a', 'c', 'd'].map((id) => caller.kv.getJson(`cells/north/results/count/${id}`)),
-    );
+    const results = await Promise.all(['a', 'c', 'd'].map((id) => caller.kv.getJson(NORTH.result('count', id))));
     expect(results).toMatchObject([{ value: 1 }, { value: 3 }, { error: { code: Code.invalidArgument } }]);
-    expect((await caller.kv.prefix('cells/north/owner/calls/')).count).toBe(0);
+    expect((await caller.kv.prefix(NORTH.calls)).count).toBe(0);
   },
 };

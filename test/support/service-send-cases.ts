@@ -2,7 +2,9 @@
 
 import { expect } from 'vitest';
 import { type Keys, typed } from '../../src/client/index.js';
+import { cellKeys } from './service-keys.js';
 
+const A = cellKeys('journal', 'a');
 const HOUR_MS = 3_600_000;
 /** For calls that are large, on a busy machine. */
 const PATIENT = { timeoutMs: 60_000 };
@@ -82,8 +84,8 @@ export const SEND_CASES: Record<string, (owner: Keys, caller: Keys) => Promise<v
     await repeat();
     await journal.send('a').note('last');
     expect(await notesOf(caller, 'a', 3)).toEqual(['first', 'once', 'last']);
-    expect(await countUnder(caller, 'journal/a/owner/sends/')).toBe(0);
-    expect(await countUnder(caller, 'journal/a/results/')).toBe(1);
+    expect(await countUnder(caller, A.sends)).toBe(0);
+    expect(await countUnder(caller, A.results)).toBe(1);
   },
 
   async 'runs the sends of a method in order, and only if it commits'(owner, caller) {
@@ -123,14 +125,14 @@ export const SEND_CASES: Record<string, (owner: Keys, caller: Keys) => Promise<v
     await first.close();
     await using _ = await journalOf(caller).serve();
     expect(await notesOf(caller, 'a', 1)).toEqual(['new']);
-    expect(await countUnder(caller, 'journal/a/owner/timers/')).toBe(1);
+    expect(await countUnder(caller, A.timers)).toBe(1);
   },
 
   async 'lets one method set, replace or cancel 2,000 timers'(owner, caller) {
     await using _ = await journalOf(owner).serve(PATIENT);
     const journal = journalOf(caller);
     const [a, names] = [journal.at('a'), namesOf(2_000)];
-    const timers = (): Promise<number> => countUnder(caller, 'journal/a/owner/timers/');
+    const timers = (): Promise<number> => countUnder(caller, A.timers);
     await a.countLater({ names, ms: HOUR_MS }, PATIENT);
     expect(await timers()).toBe(2_000);
     await a.cancel(names, PATIENT);

@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { KVService } from '../../../proto/gen/rpc.js';
 import { type Client, op, typed, when } from '../../../src/client/index.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { collect, inScene, type Scene } from './recipe-scene.js';
 
 const NO_LEASES = /^a range with keysOnly has no leases/;
@@ -55,7 +56,7 @@ describe('a put keeps the lease of a key that it has not read', () => {
       await Promise.all(seats.map((seat) => service.collections('hall').holds.put(seat, 100, { lease })));
       await service.at('hall').reprice(120);
       expect(await service.collections('hall').holds.get('0')).toBe(120);
-      expect(await leasesUnder(client, 'city/hall/stored/holds/')).toEqual(seats.map(() => lease));
+      expect(await leasesUnder(client, `${cellKeys('city', 'hall').stored}holds/`)).toEqual(seats.map(() => lease));
     }),
   );
 });

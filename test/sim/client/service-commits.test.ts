@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { RequestOpInit } from '../../../proto/gen/rpc.js';
 import { Code, type Keys, type MethodContext, op, textOf, typed, when } from '../../../src/client/index.js';
 import { otherTask } from '../../support/client-spies.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { inScene, type Scene } from './recipe-scene.js';
 
 const state = { free: typed<number>() };
@@ -55,7 +56,7 @@ describe.each(['', 'app/'])('with the namespace "%s"', (prefix) => {
 
   it('an iteration sees the value that the part of an earlier call has added', () =>
     inNamespace(async (keys) => {
-      const add = include(op.put('cells/north/owner/state/free/ada', '1'));
+      const add = include(op.put(`${cellKeys('cells', 'north').state}free/ada`, '1'));
       expect(await together(keys, [add, ({ free }) => free.size])).toEqual([undefined, 1]);
     }));
 

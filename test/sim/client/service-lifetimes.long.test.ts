@@ -8,6 +8,7 @@ import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import { type Client, type ClientEnvironment, typed } from '../../../src/client/index.js';
 import { NearCache } from '../../../src/client/watch/near-cache.js';
 import { sleep as sleepIn } from '../../../src/runtime/sleep.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { collect, inScene } from './recipe-scene.js';
 
 const QUIET = { onError: (): void => {} };
@@ -133,20 +134,17 @@ it('a failing send has 12 attempts in 8 to 17 minutes, and its ID then sends not
     expect(await collect(counters.sends('a'))).toMatchObject([{ id: 'sends/count/x', state: 'failed', failures: 12 }]);
   }));
 
-it.each(['a call', 'a send', 'group.add'])('group.remove pauses a timer until %s adds its cell again', (way) =>
+it('group.add and group.remove of a cell do not change when its timer runs', () =>
   inScene(async ({ client, sleep }) => {
     const [group, counters] = [client.ownership.group('counters'), countersOf(client)];
     await using _ = await counters.serve();
     await counters.at('a').countIn(5_000);
-    await group.remove(['a']);
-    await sleep(MINUTE_MS);
-    expect(await counters.at('a').total()).toBe(0);
-    if (way === 'group.add') await group.add(['a']);
-    else await (way === 'a call' ? counters.at('a') : counters.send('a')).count();
+    await group.add(['a']);
     await sleep(1_000);
-    expect(await counters.at('a').total()).toBe(way === 'group.add' ? 1 : 2);
-  }),
-);
+    await group.remove(['a']);
+    await sleep(5_000);
+    expect(await counters.at('a').total()).toBe(1);
+  }));
 
 it('a worker keeps the copy of a cell for two to four minutes after its last use', () =>
   inCluster(async (cluster, sleep) => {
@@ -158,7 +156,7 @@ it('a worker keeps the copy of a cell for two to four minutes after its last use
       await counters.collections('b').counts.put('all', count);
       await sleep(waitMs);
       expect(await counters.at('a').look('b')).toBe(count);
-      return open.mock.calls.filter(([, , , prefix]) => prefix === 'counters/b/owner/state/').length;
+      return open.mock.calls.filter(([, , , prefix]) => prefix === cellKeys('counters', 'b').state).length;
     };
     expect(await loadsAfter(0, 1)).toBe(1);
     for (const count of [2, 3, 4]) expect(await loadsAfter(2 * MINUTE_MS - 1_000, count)).toBe(1);

@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { type Client, Code, type FinishedCall, typed } from '../../../src/client/index.js';
 import { otherTask } from '../../support/client-spies.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { inScene } from './recipe-scene.js';
 
 const MIB = 2 ** 20;
@@ -123,9 +124,8 @@ it('an owner rejects the newest calls beyond 10,000', () =>
     const ids = idsOf(10_002);
     for (let at = 0; at < ids.length; at += 100)
       await client.atomically((tx) => {
-        for (const id of ids.slice(at, at + 100)) tx.put(`cells/a/owner/calls/size/${id}`, '{}');
+        for (const id of ids.slice(at, at + 100)) tx.put(`${cellKeys('cells', 'a').calls}size/${id}`, '{}');
       });
-    await client.ownership.group('cells').add(['a']);
     const calls: FinishedCall[] = [];
     await using _ = await cellsOf(client).serve({ onCall: (call) => calls.push(call) });
     while (calls.length < ids.length) await sleep(100);

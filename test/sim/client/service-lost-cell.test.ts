@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { type FinishedCall, op } from '../../../src/client/index.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { inScene } from './recipe-scene.js';
 
 it('a former owner does not report a call that the next one has completed as withdrawn', () =>
@@ -12,7 +13,8 @@ it('a former owner does not report a call that the next one has completed as wit
     await service.at('a').wait(0);
     const slow = service.at('a').wait(500);
     await sleep(100);
-    const [owner, waiting] = ['cells/a/owner', 'cells/a/owner/calls/wait/taken'];
+    const keys = cellKeys('cells', 'a');
+    const [owner, waiting] = [keys.lane.owner, `${keys.calls}wait/taken`];
     await client.kv.put(waiting, '{"input":0}');
     await client.kv.txn().do(op.delete(owner), op.delete(waiting)).commit();
     await client.kv.put(waiting, '{"input":0}');

@@ -1,8 +1,9 @@
 // What a service says about the mistakes of a program.
 
 import { afterEach, expect, it, vi } from 'vitest';
-import { type Keys, typed } from '../../../src/client/index.js';
+import { type Keys, op, typed } from '../../../src/client/index.js';
 import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/stored/sends.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { inScene } from './recipe-scene.js';
 
 afterEach(() => void vi.restoreAllMocks());
@@ -117,7 +118,11 @@ it('a worker warns when a send becomes a dead letter, at most once a minute for 
     await expect(shop.at('a').payLate()).rejects.toThrow();
     warn.mockClear();
     const warningsAfter = async (id: string, failures: number, waitMs: number): Promise<number> => {
-      await client.kv.put(`shop/a/owner/sends/payLate/${id}`, JSON.stringify({ failures }));
+      const [keys, retry] = [cellKeys('shop', 'a'), JSON.stringify({ failures, dueMs: 0 })];
+      await client.kv
+        .txn()
+        .do(op.put(`${keys.retries}payLate/${id}`, retry), op.put(keys.due(0, id), ''))
+        .commit();
       await sleep(waitMs);
       return warn.mock.calls.length;
     };

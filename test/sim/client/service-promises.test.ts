@@ -11,9 +11,11 @@ import {
 } from '../../../src/client/index.js';
 import { clientErrors, errors } from '../../../src/errors.js';
 import { otherTask } from '../../support/client-spies.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { inScene, type Scene } from './recipe-scene.js';
 
 const IDLE_MS = 120_000;
+const ADA = cellKeys('bank', 'ada');
 
 /** `during` runs in each run of `pay`, and gets its input. */
 const bankOf = (client: Client, during: (note: string | undefined) => unknown = () => {}) =>
@@ -61,7 +63,7 @@ function losingFirstCount(inner: ClientEnvironment | undefined, applied: string)
     const unary = opened.unary.bind(opened);
     opened.unary = (path, request, deadlineMs, done, metadata) => {
       const send = (then: typeof done) => unary(path, request, deadlineMs, then, metadata);
-      if (!Buffer.from(request).includes('owner/attempts')) return send(done);
+      if (!Buffer.from(request).includes(ADA.attempts)) return send(done);
       if (sendFirst !== undefined)
         return send(applied === 'late' ? (...response) => sendFirst?.(() => done(...response)) : done);
       sendFirst = send;
@@ -192,14 +194,14 @@ describe('a call that crashes its owner', () => {
     'is not blamed for a count that a handover has interrupted, and that is applied %s',
     (applied) =>
       inScene(async ({ client, cluster, sleep }) => {
-        await client.kv.put('bank/ada/owner/attempts', '{"pay/a":1}');
+        await client.kv.put(ADA.attempts, '{"pay/a":1}');
         const call = bankOf(client).at('ada').pay(undefined, { id: 'a', timeoutMs: 60_000 });
         const environment = losingFirstCount(cluster.connectionOptions('first').environment, applied);
         const first = await bankOf(cluster.client('first', { environment })).serve();
         while (first.owned.length === 0) await sleep(50);
         await sleep(200);
         await first.close();
-        expect(await client.kv.getText('bank/ada/owner/attempts')).toBe('{"pay/a":1}');
+        expect(await client.kv.getText(ADA.attempts)).toBe('{"pay/a":1}');
         await using _ = await bankOf(client).serve();
         expect(await call).toBe(1);
       }),
@@ -207,28 +209,27 @@ describe('a call that crashes its owner', () => {
 
   it('is not suspected because earlier owners have answered direct calls with its ID', () =>
     inScene(async ({ client, sleep }) => {
-      await client.ownership.group('bank').add(['ada']);
       const refuse = (): never => {
         throw new RangeError('no funds');
       };
       for (let i = 0; i < 4; i++) {
         await using worker = await bankOf(client, refuse).serve();
-        while (worker.owned.length === 0) await sleep(50);
+        await sleep(500);
         await expect(worker.handle('ada', 'pay', undefined, { id: 'a' })).rejects.toThrow('no funds');
       }
     }));
 
   it('is not run by a worker whose count shows that it has lost the cell', () =>
     inScene(async ({ client, cluster, sleep }) => {
-      await client.ownership.group('bank').add(['ada']);
       let [isWatchStalled, runs] = [false, 0];
       const environment = stallingWatches(cluster.connectionOptions('late').environment, () => isWatchStalled);
       const late = cluster.client('late', { environment });
       const worker = await bankOf(late, () => runs++).serve({ onError: () => {} });
-      while (worker.owned.length === 0) await sleep(50);
-      await sleep(100);
+      // A peek or a call would load the cell. This error does so without counting as a run.
+      await sleep(500);
+      await errorOf(worker.handle('ada', 'missing' as 'pay', undefined, { id: 'load' }));
       isWatchStalled = true;
-      await client.kv.delete('bank/ada/owner');
+      await client.kv.delete(ADA.lane.owner);
       await errorOf(worker.handle('ada', 'pay', undefined, { id: 'a', timeoutMs: 500 }));
       expect(runs).toBe(0);
     }));

@@ -150,14 +150,17 @@ it('a peek lists the values that its call has added', () =>
   }));
 
 it('a peek keeps following a cell that its worker has given up', () =>
-  inScene(async ({ client, sleep }) => {
+  inScene(async ({ client, cluster, sleep }) => {
     const shelves = shelvesOf(client);
-    await using _worker = await shelves.serve();
-    await shelves.at('b').add('x');
-    await client.ownership.group('shelves').remove(['b']);
-    await sleep(2_000);
-    await shelves.collections('b').items.put('x', 2);
-    expect(await shelves.at('a').seen('b')).toEqual([['x', 2]]);
+    await using first = await shelves.serve({ name: 'first' });
+    const cells = Array.from({ length: 10 }, (_, i) => `cell-${i}`);
+    for (const cell of cells) await shelves.at(cell).add('x');
+    await using next = await shelvesOf(cluster.client('next')).serve({ name: 'next' });
+    await sleep(10_000);
+    for (const cell of cells) await shelves.at(cell).fill(0);
+    const [[kept = expect.fail('no cell')], [moved = expect.fail('no cell')]] = [first.owned, next.owned];
+    await shelves.collections(moved).items.put('x', 2);
+    expect(await shelves.at(kept).seen(moved)).toEqual([['x', 2]]);
   }));
 
 it('follow yields the current value and each change, and continues after a compaction', () =>

@@ -1,7 +1,8 @@
 // A call or send whose ID is in use with another input is refused, and the first one takes effect once.
 
 import { describe, expect, it } from 'vitest';
-import { type Client, Code, typed } from '../../../src/client/index.js';
+import { type Client, Code, op, typed } from '../../../src/client/index.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { collect, inScene } from './recipe-scene.js';
 
 const ID = { id: 'payment 1' };
@@ -9,7 +10,8 @@ const FIRST = { cents: 5, to: { name: 'ada', cards: [1, 2] } };
 const REORDERED = { to: { cards: [1, 2], name: 'ada' }, cents: 5 };
 const OTHER = { cents: 5, to: { name: 'ada', cards: [2, 1] } };
 const REUSED = { code: Code.invalidArgument, retryable: false, message: expect.stringContaining('with another input') };
-const RESULT_KEY = 'bank/a/results/pay/payment 1';
+const KEYS = cellKeys('bank', 'a');
+const RESULT_KEY = KEYS.result('pay', ID.id);
 const onError = (): void => {};
 
 /** `pay` throws while `outage.isOn`. */
@@ -66,8 +68,13 @@ describe.each(BY)('an ID that `%s` has used', (first) => {
 it('refuses the ID of a dead letter with another input, until the letter is discarded', () =>
   inScene(async ({ client, sleep }) => {
     const bank = bankOf(client);
-    // It has no hash, like a send of 0.6.0.
-    await client.kv.putJson('bank/a/owner/sends/pay/payment 1', { input: FIRST, keepsResult: true, failed: true });
+    await bank.send('a').pay(FIRST, ID);
+    // The send is moved as if it had used up its attempts.
+    const [{ key, value } = expect.fail('no send')] = (await client.kv.prefix(KEYS.sends)).kvs;
+    await client.kv
+      .txn()
+      .do(op.delete(key), op.put(`${KEYS.dead}sends/pay/${ID.id}`, value))
+      .commit();
     await using worker = await bank.serve({ onError });
     for (const by of BY) await expect(bank[by]('a').pay(OTHER, ID)).rejects.toMatchObject(REUSED);
     await expect(worker.handle('a', 'pay', OTHER, ID)).rejects.toMatchObject(REUSED);

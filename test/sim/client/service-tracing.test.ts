@@ -6,6 +6,7 @@ import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from '@open
 import { afterAll, beforeEach, expect, it, vi } from 'vitest';
 import type { Client, ClientTracer } from '../../../src/client/index.js';
 import { otherTask } from '../../support/client-spies.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { inScene, type Scene } from './recipe-scene.js';
 
 const storage = new AsyncLocalStorage<Context>();
@@ -94,18 +95,18 @@ it('has a span for each run, and records errors', () =>
       expect(named(name)[0]?.status).toEqual({ code: SpanStatusCode.ERROR, message: 'no driver is free' });
   }));
 
-it('follows the context that another language has stored, and begins a new trace for an invalid one', () =>
+it('follows the context that a stored call has, and begins a new trace for an invalid one', () =>
   inScene(async (scene) => {
-    await scene.client.ownership.group('app/g').add(['north']);
+    const keys = cellKeys('app/g', 'north');
     await using _ = await inRequest(() => serviceOf(scene, 'worker').serve());
     const [traceId, spanId] = ['ab'.repeat(16), 'cd'.repeat(8)];
     let calls = 0;
     const parentsAfter = async (traceparent: unknown, tracestate?: unknown) => {
       exporter.reset();
       const id = ++calls;
-      await scene.client.kv.put(`app/g/north/owner/calls/count/${id}`, JSON.stringify({ traceparent, tracestate }));
+      await scene.client.kv.put(`${keys.calls}count/${id}`, JSON.stringify({ traceparent, tracestate }));
       await scene.sleep(1_000);
-      expect(await scene.client.kv.getText(`app/g/north/results/count/${id}`)).toMatch(/^\{"value":\d+\}$/);
+      expect(await scene.client.kv.getText(keys.result('count', String(id)))).toMatch(/^\{"value":\d+\}$/);
       return named('run g/count').map(({ parentSpanContext }) => parentSpanContext);
     };
     const valid = `00-${traceId}-${spanId}-01`;

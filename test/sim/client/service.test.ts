@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { typed } from '../../../src/client/index.js';
 import { dispatchOf, SERVICE_CASES } from '../../support/service-cases.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { inScene } from './recipe-scene.js';
 
 it.each(Object.entries(SERVICE_CASES))('%s', (_, test) =>
@@ -15,7 +16,7 @@ it('keeps a result for five minutes, and recovers from revoked leases', () =>
     await using _ = await dispatch.serve();
     const count = () => dispatch.at('north').count(undefined, { id: 'a' });
     await count();
-    const { lease = 0n } = (await client.kv.get('cells/north/results/count/a')) ?? {};
+    const { lease = 0n } = (await client.kv.get(cellKeys('cells', 'north').result('count', 'a'))) ?? {};
     const { grantedTtlSeconds } = await client.lease.timeToLive(lease);
     expect(grantedTtlSeconds).toBeGreaterThan(310);
     expect(grantedTtlSeconds).toBeLessThanOrEqual(330);
