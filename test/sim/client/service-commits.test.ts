@@ -10,13 +10,19 @@ import { inScene, type Scene } from './recipe-scene.js';
 const state = { free: typed<number>() };
 type Step = (context: MethodContext<typeof state, Record<never, never>>) => unknown;
 
+interface Place extends Pick<Scene, 'sleep'> {
+ readonly keys: Keys;
+}
+
 /** Starts the steps together, so that the owner tries them in one commit. Resolves to their results. */
-async function together(keys: Keys, steps: readonly Step[], timeoutMs = 5_000): Promise<unknown[]> {
+async function together({ keys, sleep }: Place, steps: readonly Step[], timeoutMs = 5_000): Promise<unknown[]> {
   const service = keys.ownership.group('cells').service({
     state,
     methods: { step: (context, i: number) => steps[i]?.(context) },
   });
   await using worker = await service.serve({ timeoutMs });
+  // A new owner counts the direct calls of its first seconds, and runs them in small steps.
+  await sleep(5_000);
   await service.at('north').step(-1);
   const calls = steps.map((_, i) => worker.handle('north', 'step', i, { id: String(i) }));
   return await Promise.all(calls.map((call) => call.catch(({ message }) => message)));
@@ -32,8 +38,10 @@ const read =
     textOf((await tx.get(key)) ?? Buffer.from('missing'));
 
 describe.each(['', 'app/'])('with the namespace "%s"', (prefix) => {
-  const inNamespace = (test: (keys: Keys) => Promise<void>): Promise<void> =>
-    inScene(({ client }) => test(prefix === '' ? client : client.namespace(prefix)));
+  const inNamespace = (test: (place: Place, keys: Keys) => Promise<void>): Promise<void> =>
+    inScene(({ client, sleep }) => {
+const keys = prefix === '' ? client : client.namespace(prefix);
+return test({ keys, sleep }, keys);});
 
   it.each<[string, RequestOpInit, string]>([
     ['put', op.txn({ success: [op.put('k', '2')] }), '2'],
@@ -41,54 +49,54 @@ describe.each(['', 'app/'])('with the namespace "%s"', (prefix) => {
     ['delete', op.txn({ compare: [when.missing('k')], failure: [op.delete('k')] }), 'missing'],
     ['delete of a range', op.txn({ success: [op.delete('j', 'l')] }), 'missing'],
   ])('a call sees the nested %s of an earlier one', (_, operation, expected) =>
-    inNamespace(async (keys) => {
+    inNamespace(async (place, keys) => {
       await keys.kv.put('k', '1');
-      expect(await together(keys, [include(operation), read('k')])).toEqual([undefined, expected]);
+      expect(await together(place, [include(operation), read('k')])).toEqual([undefined, expected]);
     }),
   );
 
   it('a call sees the absolute key that an earlier one has put', () =>
-    inNamespace(async (keys) => {
+    inNamespace(async (place, keys) => {
       const operation = await keys.outbox.open('events').addOp(7);
       const key = textOf(operation.requestPut?.key as Uint8Array).slice(prefix.length);
-      expect(await together(keys, [include(operation), read(key)])).toEqual([undefined, '7']);
+      expect(await together(place, [include(operation), read(key)])).toEqual([undefined, '7']);
     }));
 
   it('an iteration sees the value that the part of an earlier call has added', () =>
-    inNamespace(async (keys) => {
+    inNamespace(async (place) => {
       const add = include(op.put(`${cellKeys('cells', 'north').state}free/ada`, '1'));
-      expect(await together(keys, [add, ({ free }) => free.size])).toEqual([undefined, 1]);
+      expect(await together(place, [add, ({ free }) => free.size])).toEqual([undefined, 1]);
     }));
 
   it.each<[string, Step]>([
     ['write', ({ tx }) => tx.put('k', '')],
     ['part', include(op.put('k', ''))],
   ])('a nested comparison sees the %s of an earlier call', (_, write) =>
-    inNamespace(async (keys) => {
-      await together(keys, [write, include(op.txn({ compare: [when.exists('k')], success: [op.put('seen', 'yes')] }))]);
+    inNamespace(async (place, keys) => {
+      await together(place, [write, include(op.txn({ compare: [when.exists('k')], success: [op.put('seen', 'yes')] }))]);
       expect(await keys.kv.getText('seen')).toBe('yes');
     }),
   );
 
   it('calls with independent jobs and messages share a commit', () =>
-    inNamespace(async (keys) => {
+    inNamespace(async (place, keys) => {
       const add: Step = ({ tx, free }) => {
         keys.queue.open('jobs').enqueueIn(tx, free.size, { id: String(free.size) });
         keys.outbox.open('events').addIn(tx, free.size);
         free.put(String(free.size), 0);
       };
-      await together(keys, [add, add, add]);
+      await together(place, [add, add, add]);
       const { kvs } = await keys.kv.prefix('events/messages/');
       expect(kvs.map(({ modRevision }) => modRevision)).toEqual(Array(3).fill(kvs[0]?.modRevision));
     }));
 });
 
 it('aborts only the signal of the method that has timed out', () =>
-  inScene(async ({ client }) => {
+  inScene(async ({ client, sleep }) => {
     const signals: AbortSignal[] = [];
     const returns: Step = ({ signal }) => void signals.push(signal);
     const hangs: Step = ({ signal }) => new Promise(() => signals.push(signal));
-    const results = await together(client, [returns, hangs, returns], 20);
+    const results = await together({ keys: client, sleep }, [returns, hangs, returns], 20);
     expect(results).toEqual([undefined, expect.stringContaining('did not return within 20 ms'), undefined]);
     expect(signals.map(({ aborted }) => aborted)).toEqual([false, true, false]);
   }));

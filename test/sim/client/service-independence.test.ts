@@ -12,7 +12,7 @@ const PROMPT_MS = 150;
 const QUIET = { onError: (): void => {} };
 const GOOD = [...cellsInLaneOf('bad', 3), cellOutsideLanesOf('bad')];
 
-/** The start of the message with which each kind of call fails. A slow call succeeds. */
+/** A part of the message with which each kind of call fails. A slow call succeeds. */
 const OUTCOMES = {
   slow: 'succeeded',
   hangs: 'did not return within 5000 ms',
@@ -98,7 +98,7 @@ it.each(['uses a missing lease', 'adds beyond a bound'] as const)(
     inScene(async (scene) => {
       const service = serviceOf(scene);
       await using worker = await service.serve(QUIET);
-      const cells = [...cellsInLaneOf('bad', 20).toSpliced(10, 0, 'bad')];
+      const cells = cellsInLaneOf('bad', 20).toSpliced(10, 0, 'bad');
       for (const cell of cells) await service.at(cell).count();
       await scene.sleep(5_000);
       const sharers: number[] = [];
@@ -128,5 +128,5 @@ it('a thousand cells whose methods hang do not delay another cell', () =>
     );
     await scene.sleep(1_000);
     for (const cell of ['good', 'new']) await service.at(cell).count(undefined, { timeoutMs: PROMPT_MS });
-    expect(new Set(await Promise.all(hanging)).size).toBeLessThanOrEqual(hanging.length);
+    for (const outcome of await Promise.all(hanging)) expect(outcome).toContain(OUTCOMES.hangs);
   }));

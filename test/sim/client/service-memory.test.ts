@@ -239,7 +239,7 @@ it('a peek succeeds although its worker loses the lane of the other cell during 
     await using _ = await service.serve({ onError: () => {} });
     await sleep(1_000);
     const load = aroundLoad(async (send) => {
-      await client.kv.delete(A.lane.owner);
+      await client.ownership.group('cells').remove([A.lane.lane]);
       await sleep(500);
       return await send();
     });

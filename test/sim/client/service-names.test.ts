@@ -30,7 +30,7 @@ it.each([
   ['1,024 characters of one byte', 'x'.repeat(1_024)],
   ['1,024 characters of three bytes', '€'.repeat(1_024)],
   ['characters outside the basic plane', '🚕'.repeat(512)],
-  ['the name of a lane', '.lane-00'],
+  ['almost the name of a lane', '.lane-64'],
   ['a segment of the keys', 'owner'],
   ['the form of a generated ID', 're.abcdefgh.1'],
   ['control characters', '\0\n\x7f'],
@@ -75,7 +75,12 @@ it('a longer name of a cell is refused before anything is stored, and can still 
     expect([await service.at(TOO_LONG).total(), await service.at('a').count()]).toEqual([7, 2]);
   }));
 
-it.each(['\ud800', 'a\udfff'])('a name with half a surrogate pair (%j) is refused, or works like any other', (name) =>
+it('the name of a lane is refused, because the group would take the cell for that lane', () =>
+  inScene(async ({ client }) => {
+    await expect(Promise.try(() => serviceOf(client).at('.lane-00').count())).rejects.toThrow('no lane');
+  }));
+
+it.each(['\ud800', 'a\udfff'])('a name with half a surrogate pair (%j) is refused', (name) =>
   inScene(async ({ client }) => {
     const service = serviceOf(client);
     await using _ = await service.serve();

@@ -3,7 +3,6 @@
 import { expect, it } from 'vitest';
 import { Code, typed } from '../../../src/client/index.js';
 import { otherTask } from '../../support/client-spies.js';
-import { cellKeys } from '../../support/service-keys.js';
 import { inScene, type Scene } from './recipe-scene.js';
 
 const serviceOf = ({ client, cluster, sleep }: Scene) =>
@@ -71,12 +70,12 @@ it('withdraws a call after its leases were revoked', () =>
     await expect(second).rejects.toMatchObject({ retryable: true });
   }));
 
-it('serves a cell whose lane was removed from the group between two calls', () =>
+it('serves a cell that was removed from the group between two calls', () =>
   inScene(async (scene) => {
     await using _ = await serviceOf(scene).serve();
     const north = serviceOf(scene).at('north');
     await north.add('ada');
-    await scene.client.ownership.group('cells').remove([cellKeys('cells', 'north').lane.lane]);
+    await scene.client.ownership.group('cells').remove(['north']);
     await scene.sleep(1_000);
     expect(await north.take()).toBe('ada');
   }));

@@ -110,6 +110,7 @@ describe('a repeated ID', () => {
       };
       for (let i = 0; i < 4; i++) expect(await errorOf(pay())).toMatchObject(unknown);
       expect(await errorOf(pay(AbortSignal.abort()))).toMatchObject({ ...unknown, code: Code.canceled });
+      await worker.close();
       expect(await errorOf(worker.handle('bob', 'pay', undefined, { id: 'order' }))).toMatchObject(unknown);
       // Nobody else can have used a generated ID.
       expect(await errorOf(bankOf(caller).at('ada').pay())).toMatchObject({ retryable: true });
@@ -171,7 +172,8 @@ describe('a call that crashes its owner', () => {
       await scene.sleep(5_000);
       let error: unknown;
       for (let i = 0; i < 200 && !(error instanceof MethodError); i++) {
-        const owner = workers.find(({ owned }, at) => owned.includes('ada') && !crashed.includes(at));
+        const name = await scene.client.kv.getText(ADA.lane.owner);
+const owner = workers.find((_, at) => name === `worker-${at}` && !crashed.includes(at));
         error = await (owner && errorOf(owner.handle('ada', 'pay', 'crash', { id: 'a', timeoutMs: 500 })));
         await scene.sleep(100);
       }
@@ -225,9 +227,7 @@ describe('a call that crashes its owner', () => {
       const environment = stallingWatches(cluster.connectionOptions('late').environment, () => isWatchStalled);
       const late = cluster.client('late', { environment });
       const worker = await bankOf(late, () => runs++).serve({ onError: () => {} });
-      // A peek or a call would load the cell. This error does so without counting as a run.
-      await sleep(500);
-      await errorOf(worker.handle('ada', 'missing' as 'pay', undefined, { id: 'load' }));
+await sleep(500);
       isWatchStalled = true;
       await client.kv.delete(ADA.lane.owner);
       await errorOf(worker.handle('ada', 'pay', undefined, { id: 'a', timeoutMs: 500 }));
@@ -264,24 +264,21 @@ describe('a method that acts beside its transaction', () => {
 });
 
 describe('an idle cell', () => {
-  it('leaves its worker and its group, unless a user has added it, and wakes with its state', () =>
+  it('leaves the memory of its worker, and wakes with its state', () =>
     inScene(async ({ client, sleep, cluster }) => {
-      const group = client.ownership.group('bank');
       const bank = bankOf(client);
       await using worker = await bank.serve();
-      for (const cell of ['added', 'busy', 'idle']) await bank.at(cell).pay();
-      await group.add(['added']);
+      for (const cell of ['busy', 'idle']) await bank.at(cell).pay();
       await sleep(IDLE_MS - 1_000);
       await bank.at('busy').pay();
       await sleep(2_000);
-      expect(worker.owned.sort()).toEqual(['added', 'busy']);
-      expect((await group.resources()).map(({ id }) => id)).toEqual(['added', 'busy']);
+      expect(worker.owned).toEqual(['busy']);
       const beganMs = cluster.world.nowMs;
       expect(await bank.at('idle').pay()).toBe(2);
       expect(cluster.world.nowMs - beganMs).toBeLessThan(200);
     }));
 
-  it('answers a call at once that arrives at any moment of its removal', () =>
+  it('answers a call at once that arrives at any moment of its unloading', () =>
     inScene(async ({ client, sleep, cluster }) => {
       const bank = bankOf(cluster.client('caller'));
       await using _ = await bankOf(client).serve();
@@ -295,23 +292,12 @@ describe('an idle cell', () => {
       expect(Math.max(...(await Promise.all(durations)))).toBeLessThan(1_000);
     }));
 
-  it('comes back after its removal also for calls with short timeouts', () =>
-    inScene(async ({ client, sleep }) => {
-      await using _ = await bankOf(client).serve();
-      const pay = () => bankOf(client).at('ada').pay(undefined, { timeoutMs: 1_000 });
-      await pay();
-      await client.ownership.group('bank').remove(['ada']);
-      await sleep(500);
-      await expect(pay()).rejects.toThrow('has no owner');
-      expect(await pay()).toBe(2);
-    }));
-
-  it('stays with a worker that a router can reach', () =>
+  it('still takes the calls of a router', () =>
     inScene(async ({ client, sleep }) => {
       await using worker = await bankOf(client).serve({ address: '127.0.0.1:8001' });
       await bankOf(client).at('ada').pay();
       await sleep(IDLE_MS + 1_000);
-      expect(worker.owned).toEqual(['ada']);
+      expect(await worker.handle('ada', 'pay', undefined, { id: 'a' })).toBe(2);
     }));
 });
 
@@ -323,17 +309,14 @@ it('says why a call has timed out', () =>
     expect((await pay()).message).toContain('had no effect: its owner "slow" is overloaded');
   }));
 
-it.for([
-  ['stores it', '"input"', 'etcdserver: no leader'],
-  ['adds its cell', 'addedByCall', 'the cell could not be added to its group: etcdserver: no leader'],
-] as const)('does not tell a withdrawn call of the unknown outcome of the request that %s', ([, text, reason]) =>
+it('does not tell a withdrawn call of the unknown outcome of the request that stores it', () =>
   inScene(async ({ cluster }) => {
-    const environment = failingRequests(cluster.connectionOptions('caller').environment, text);
+    const environment = failingRequests(cluster.connectionOptions('caller').environment, '"input"');
     const caller = cluster.client('caller', { environment, callTimeoutMs: 400, pipelining: false, retryWrites: true });
     // A client repeats a write only once it knows that the server supports idempotency keys.
     await caller.kv.put('connected', '');
     expect(await errorOf(bankOf(caller).at('ada').pay('note', { timeoutMs: 700 }))).toMatchObject({
-      message: `the call to "ada" timed out, and had no effect: ${reason}`,
+      message: 'the call to "ada" timed out, and had no effect: etcdserver: no leader',
       code: Code.deadlineExceeded,
       retryable: true,
       cause: { message: 'etcdserver: no leader' },

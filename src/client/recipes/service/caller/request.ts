@@ -6,6 +6,7 @@ import { checkOptions, type Fields, type Kind, nonEmptyText, protective, signal 
 import { storable } from '../../../base/storable.js';
 import { CALL_TIMEOUT_MS_DEFAULT } from '../../../connection/options.js';
 import { resourceId } from '../../ownership/context.js';
+import { isLane } from '../../ownership/lanes.js';
 import { hashOfInput } from '../stored/input-hash.js';
 import { type Request, withFields } from '../stored/results.js';
 
@@ -40,10 +41,10 @@ export const serviceCallOptions: Fields<ServiceCallOptions> = {
   signal,
 };
 
-/** The name of a cell that gets a call or a send. It is part of every key and report of the cell. */
+/** The name of a cell that gets a call or a send. It is part of every key and report of the cell. A router takes `.lane-NN` for a lane. */
 export const cellName: Kind = {
-  takes: `${resourceId.takes}, of up to ${ID_CHARS_MAX} characters`,
-  accepts: (name) => resourceId.accepts(name) && (name as string).length <= ID_CHARS_MAX,
+  takes: `${resourceId.takes}, of up to ${ID_CHARS_MAX} characters, that names no lane`,
+  accepts: (name) => resourceId.accepts(name) && (name as string).length <= ID_CHARS_MAX && !isLane(name as string),
 };
 
 /** `newId` generates an ID for a call that has none. */
