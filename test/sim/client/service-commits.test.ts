@@ -11,7 +11,7 @@ const state = { free: typed<number>() };
 type Step = (context: MethodContext<typeof state, Record<never, never>>) => unknown;
 
 interface Place extends Pick<Scene, 'sleep'> {
- readonly keys: Keys;
+  readonly keys: Keys;
 }
 
 /** Starts the steps together, so that the owner tries them in one commit. Resolves to their results. */
@@ -40,8 +40,9 @@ const read =
 describe.each(['', 'app/'])('with the namespace "%s"', (prefix) => {
   const inNamespace = (test: (place: Place, keys: Keys) => Promise<void>): Promise<void> =>
     inScene(({ client, sleep }) => {
-const keys = prefix === '' ? client : client.namespace(prefix);
-return test({ keys, sleep }, keys);});
+      const keys = prefix === '' ? client : client.namespace(prefix);
+      return test({ keys, sleep }, keys);
+    });
 
   it.each<[string, RequestOpInit, string]>([
     ['put', op.txn({ success: [op.put('k', '2')] }), '2'],
@@ -73,7 +74,10 @@ return test({ keys, sleep }, keys);});
     ['part', include(op.put('k', ''))],
   ])('a nested comparison sees the %s of an earlier call', (_, write) =>
     inNamespace(async (place, keys) => {
-      await together(place, [write, include(op.txn({ compare: [when.exists('k')], success: [op.put('seen', 'yes')] }))]);
+      await together(place, [
+        write,
+        include(op.txn({ compare: [when.exists('k')], success: [op.put('seen', 'yes')] })),
+      ]);
       expect(await keys.kv.getText('seen')).toBe('yes');
     }),
   );

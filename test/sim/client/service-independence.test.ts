@@ -1,5 +1,6 @@
 // Cells share their lane and their requests, but a bad method delays only its own cell.
 
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, expect, it } from 'vitest';
 import type { TxnRequestInit } from '../../../proto/gen/rpc.js';
 import { op, textOf, typed } from '../../../src/client/index.js';
@@ -117,6 +118,16 @@ it.each(['uses a missing lease', 'adds beyond a bound'] as const)(
       expect(totals).toEqual(cells.map((cell) => (cell === 'bad' ? 1 : 2)));
     }),
 );
+
+it('a method does not run in the async context of the direct call that has woken its cell', () =>
+  inScene(async ({ client }) => {
+    const user = new AsyncLocalStorage<string>();
+    const service = client.ownership.group('cells').service({ methods: { user: () => user.getStore() ?? 'nobody' } });
+    await using worker = await service.serve();
+    await service.at(GOOD[0] as string).user();
+    const calls = ['ada', 'bob'].map((id) => user.run(id, () => worker.handle('bad', 'user', undefined, { id })));
+    expect(await Promise.all(calls)).toEqual(['nobody', 'nobody']);
+  }));
 
 it('a thousand cells whose methods hang do not delay another cell', () =>
   inScene(async (scene) => {

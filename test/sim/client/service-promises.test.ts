@@ -173,7 +173,7 @@ describe('a call that crashes its owner', () => {
       let error: unknown;
       for (let i = 0; i < 200 && !(error instanceof MethodError); i++) {
         const name = await scene.client.kv.getText(ADA.lane.owner);
-const owner = workers.find((_, at) => name === `worker-${at}` && !crashed.includes(at));
+        const owner = workers.find((_, at) => name === `worker-${at}` && !crashed.includes(at));
         error = await (owner && errorOf(owner.handle('ada', 'pay', 'crash', { id: 'a', timeoutMs: 500 })));
         await scene.sleep(100);
       }
@@ -227,7 +227,7 @@ const owner = workers.find((_, at) => name === `worker-${at}` && !crashed.includ
       const environment = stallingWatches(cluster.connectionOptions('late').environment, () => isWatchStalled);
       const late = cluster.client('late', { environment });
       const worker = await bankOf(late, () => runs++).serve({ onError: () => {} });
-await sleep(500);
+      await sleep(500);
       isWatchStalled = true;
       await client.kv.delete(ADA.lane.owner);
       await errorOf(worker.handle('ada', 'pay', undefined, { id: 'a', timeoutMs: 500 }));
@@ -321,8 +321,7 @@ it('does not tell a withdrawn call of the unknown outcome of the request that st
       retryable: true,
       cause: { message: 'etcdserver: no leader' },
     });
-  }),
-);
+  }));
 
 it('reports each finished call, and gives its caller the stack of its error', () =>
   inScene(async ({ client, cluster, sleep }) => {

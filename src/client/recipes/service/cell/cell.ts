@@ -41,7 +41,11 @@ export class Cell implements Resident {
   review(): void {
     this.#account();
     if (this.#work !== undefined || this.#lane.watch.signal.aborted) return;
-    if (this.backlog.hasEnded || this.backlog.hasWork()) this.#work = Promise.resolve().then(() => this.#loop());
+    if (this.backlog.hasEnded || this.backlog.hasWork()) this.#start();
+  }
+
+  #start(): void {
+    this.#work ??= this.#lane.inContext(() => Promise.resolve().then(() => this.#loop()));
   }
 
   #account(): void {
@@ -59,14 +63,16 @@ export class Cell implements Resident {
   }
 
   #leaveIfDone(): void {
-    if (this.#work === undefined && this.heapBytes === 0 && this.backlog.isEmpty)
-      this.#lane.forget(this.backlog.keys.cell);
+    if (this.#work !== undefined || this.heapBytes > 0 || !this.backlog.isEmpty) return;
+    // A later loop of this object would make the lane forget its successor.
+    this.#alarm?.cancel();
+    this.#lane.forget(this.backlog.keys.cell);
   }
 
   /** A state that the cell has had. It may keep changing. */
   recent(): Memory | Promise<Memory> {
     const { contents } = this.backlog;
-    if (contents === undefined) return this.#loadForPeek();
+    if (contents === undefined) return this.#lane.inContext(() => this.#loadForPeek());
     if (!this.#hasPlace) this.#lane.serving.budget.rest(this);
     return contents.memory;
   }
@@ -138,7 +144,7 @@ export class Cell implements Resident {
   #ring(): void {
     this.#alarm = undefined;
     // The loop sets the next alarm if this one has come early.
-    this.#work ??= Promise.resolve().then(() => this.#loop());
+    this.#start();
   }
 
   async #step(): Promise<Progress> {

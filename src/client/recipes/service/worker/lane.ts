@@ -1,5 +1,6 @@
 // One lane in its owner: it passes the changes of its keys to their cells, and finds the cells that have work.
 
+import { AsyncLocalStorage } from 'node:async_hooks';
 import type { CompareInit } from '../../../../../proto/gen/rpc.js';
 import { nameOfText, textOfName } from '../../../base/bytes.js';
 import { whenAborted } from '../../../base/cancellation.js';
@@ -45,6 +46,7 @@ export class Lane implements LaneAccess {
   readonly unsureCells: Set<string>;
   readonly watch: LaneWatch;
   readonly places: Places;
+  readonly inContext = AsyncLocalStorage.snapshot();
   /** Resolves when it has read its waiting calls. Rejects if it ends before that. */
   readonly ready: Promise<void>;
   #isReady = false;

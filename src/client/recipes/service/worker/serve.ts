@@ -14,7 +14,9 @@ import { SharedCommits } from '../commit/shared-commits.js';
 import type { Definition } from '../definition.js';
 import { PlaceChecks } from '../method/misplaced.js';
 import { adoptCell, prepareGroup } from '../migration/upgrade.js';
+import type { Memory } from '../reads/memory.js';
 import type { SharedGroup } from '../shared-group.js';
+import type { CellKeys } from '../stored/keys.js';
 import { Budget, MEMORY_BYTES_DEFAULT } from './budget.js';
 import { bugReporter, deadLetterWarner } from './bugs.js';
 import { type Lane, serveLane } from './lane.js';
@@ -51,6 +53,17 @@ function* waitingIn(lanes: ReadonlyMap<string, Lane>): Generator<Waiting> {
   for (const { cells } of lanes.values()) for (const { waiting } of cells.values()) if (waiting) yield waiting;
 }
 
+/** `lane` is that of the cell, if the worker owns it. Its end must not fail the method of another lane that peeks. */
+function recentState({ copies }: SharedGroup, lane: Lane | undefined, keys: CellKeys): Memory | Promise<Memory> {
+  if (lane?.isReady !== true) return copies.recent(keys);
+  const memory = lane.cell(keys.cell).recent();
+  if (!(memory instanceof Promise)) return memory;
+  return memory.catch((error: unknown) => {
+    if (!lane.watch.signal.aborted) throw error;
+    return copies.recent(keys);
+  });
+}
+
 function servingOf(group: SharedGroup, definition: Definition, name: string, options: ServeOptions): Serving {
   const { timeoutMs = METHOD_TIMEOUT_MS_DEFAULT, memoryBytes = MEMORY_BYTES_DEFAULT, onCall, onError } = options;
   const report = reporterOf(`the service worker ${JSON.stringify(name)}`, onError);
@@ -65,10 +78,7 @@ function servingOf(group: SharedGroup, definition: Definition, name: string, opt
     places: new PlaceChecks(definition, group.queries.probe),
     reporter: new CallReporter(() => waitingIn(lanes)),
     timeoutMs,
-    recent: (keys) => {
-      const lane = lanes.get(keys.lane.lane);
-      return lane?.isReady === true ? lane.cell(keys.cell).recent() : group.copies.recent(keys);
-    },
+    recent: (keys) => recentState(group, lanes.get(keys.lane.lane), keys),
     nextOrder: () => order++,
     report,
     reportBug: bugReporter(onError && report),

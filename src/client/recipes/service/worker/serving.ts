@@ -55,6 +55,8 @@ export interface LaneAccess {
   readonly places: Places;
   /** Drops a cell that has neither memory nor work. */
   forget(cell: string): void;
+  /** Runs a cell's work in the async context of the lane, not in that of the direct call or the peek that has caused it. */
+  readonly inContext: <T>(action: () => T) => T;
 }
 
 /** A result takes its lease before its method runs, and must last for RESULT_SECONDS after the commit. */

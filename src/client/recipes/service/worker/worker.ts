@@ -4,7 +4,7 @@ import { serviceErrors } from '../../../../errors/service.js';
 import { check, keySegment } from '../../../base/arguments.js';
 import { waitForShared } from '../../../base/cancellation.js';
 import type { Sync } from '../../../base/sync.js';
-import { admitDirectWrite, inBackground } from '../../../connection/direct-writes.js';
+import { admitDirectWrite } from '../../../connection/direct-writes.js';
 import type { CallOptions } from '../../../connection/options.js';
 import { laneOf } from '../../ownership/lanes.js';
 import type { OwnershipWorker } from '../../ownership/worker.js';
@@ -59,8 +59,7 @@ export class CellWorker implements AsyncDisposable {
     admitDirectWrite();
     if (!lane.isReady) await waitForShared(this.#group.connection.environment, lane.ready, request, '').catch(() => {});
     if (!lane.isReady || lane.watch.signal.aborted) throw notOwner();
-    // The cell goes on to run the calls of other tasks.
-    const handle = (sent: Request): Promise<Uint8Array> => inBackground(() => lane.cell(cell).handle(sent));
+    const handle = (sent: Request): Promise<Uint8Array> => lane.cell(cell).handle(sent);
     return await traceCall(this.#group, 'handle', [cell, method], request, handle);
   }
 
