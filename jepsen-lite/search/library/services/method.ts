@@ -22,8 +22,7 @@ interface Place {
   crash(): void;
 }
 
-function scan(scene: Scene, cell: string, { items }: Collections): Step {
-  const entriesMax = scene.pick([1, 3, 35, 100, 100]);
+function scan(scene: Scene, cell: string, { items }: Collections, entriesMax: number): Step {
   const entries: [string, number][] = [];
   for (const entry of items.entries()) if (entries.push(entry) === entriesMax) break;
   const isComplete = entries.length < entriesMax;
@@ -109,7 +108,7 @@ export function defineService(scene: Scene, records: Records, keys: Keys, place:
       const other = scene.pick(records.cells);
       return access(scene, other, context.inCell(other), scene.pick(records.ids), isWrite, run);
     }
-    if (!isWrite && scene.chance(0.4)) return scan(scene, context.cell, context);
+    if (!isWrite && scene.chance(0.4)) return scan(scene, context.cell, context, scene.pick([1, 3, 35, 100, 100]));
     return access(scene, context.cell, context, scene.pick(records.ids), isWrite, run);
   };
 
@@ -163,6 +162,9 @@ export function defineService(scene: Scene, records: Records, keys: Keys, place:
     else if (task.kind === 'cancel') for (const name of task.names) sending.cancel(name);
     else if (task.kind === 'read') {
       run.steps.push(await read(context, task.key));
+      await place.sleep(task.ms);
+    } else if (task.kind === 'scan') {
+      run.steps.push(scan(scene, context.cell, context, Number.POSITIVE_INFINITY));
       await place.sleep(task.ms);
     } else if (task.kind === 'refused') {
       if (records.runsOf(call).length <= task.times) addRefusedWrite(scene, context);

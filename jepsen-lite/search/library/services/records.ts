@@ -52,6 +52,8 @@ export type Task =
   | { readonly kind: 'slow'; readonly ms: number }
   /** It reads this key, and takes so long afterwards. */
   | { readonly kind: 'read'; readonly key: string; readonly ms: number }
+  /** It iterates over the cell's items, and takes so long afterwards. */
+  | { readonly kind: 'scan'; readonly ms: number }
   /** The server refuses the commits of its first runs. */
   | { readonly kind: 'refused'; readonly times: number }
   /** It cancels these timers. */

@@ -20,6 +20,7 @@ const TROUBLES = {
   slow: { task: { kind: 'slow', ms: METHOD_TIMEOUT_MS - 10 }, codes: [] },
   hanging: { task: { kind: 'slow', ms: 1_000 * METHOD_TIMEOUT_MS }, codes: [Code.aborted] },
   conflicting: { task: { kind: 'read', key: itemsOf(TROUBLED) + CONTENDED_ID, ms: 10 }, codes: [Code.aborted] },
+  iterating: { task: { kind: 'scan', ms: 10 }, codes: [Code.aborted] },
   refused: { task: { kind: 'refused', times: 1_000 }, codes: [Code.notFound, Code.invalidArgument] },
 } satisfies Record<string, { task: Task; codes: readonly Code[] }>;
 
@@ -27,7 +28,7 @@ function expectOutcome({ start, outcome, error }: Call, name: keyof typeof TROUB
   const codes: readonly Code[] = TROUBLES[name].codes;
   const isExpected =
     outcome === 'returned'
-      ? name === 'slow' || name === 'conflicting'
+      ? name !== 'hanging' && name !== 'refused'
       : error instanceof RpcError && codes.includes(error.code);
   assert(isExpected, `the ${name} call ${start} has ended with ${error ?? 'a result'}`);
 }
@@ -43,7 +44,7 @@ async function meet(stage: Stage, name: keyof typeof TROUBLES): Promise<void> {
     Promise.all(
       OTHERS.map(async (cell) => {
         // A method that takes as long as the troubled one commits at about the same time.
-        const task = name === 'conflicting' ? ({ kind: 'slow', ms: 10 } as const) : BRIEF;
+        const task = name === 'conflicting' || name === 'iterating' ? ({ kind: 'slow', ms: 10 } as const) : BRIEF;
         if (scene.chance(0.15)) return expectRun(stage, await sendBy(stage, 'process', cell, task), 2 * PROMPT_MS_MAX);
         expectResult(await caller.call(cell, { task }), PROMPT_MS_MAX, `beside a ${name} one in another cell`);
       }),
@@ -52,6 +53,8 @@ async function meet(stage: Stage, name: keyof typeof TROUBLES): Promise<void> {
     repeat(50, async () => expectOutcome(await caller.call(TROUBLED, { task: TROUBLES[name].task }), name)),
     repeat(50, callOthers),
     name === 'conflicting' && repeat(3, () => caller.write(TROUBLED, CONTENDED_ID)),
+    // Only the comparison of the whole collection notices a value that is added during an iteration.
+    name === 'iterating' && repeat(7, () => caller.write(TROUBLED, CONTENDED_ID, 'items', scene.chance(0.5))),
   ]);
 }
 

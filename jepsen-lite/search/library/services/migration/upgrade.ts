@@ -20,11 +20,12 @@ export class Upgrade {
 
   /** Resolves when all keys have been moved. */
   async run(workers: number): Promise<void> {
-    const { scene, fleet } = this.#stage;
+    const { scene, records, fleet } = this.#stage;
     scene.enter('the migration');
     this.#waiting = await this.#old.fill();
+    const early = fleet.caller.reader.query(scene.pick(records.cells));
     const starts = Array.from({ length: workers }, () => fleet.start());
-    await Promise.all([...starts, this.#useMeanwhile(), scene.hasFaults && this.#disturb()]);
+    await Promise.all([...starts, early, this.#useMeanwhile(), scene.hasFaults && this.#disturb()]);
     await scene.until(() => this.#format === '{"lanes":64}');
   }
 
