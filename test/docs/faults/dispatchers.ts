@@ -50,7 +50,8 @@ const readmeDispatcher: Scenario = {
   async run(scene) {
     scene.supervise({ next: () => {} });
     await finishesAgain(scene);
-    const results = scene.history.under(`${cellKeys('city', 'north').results}requestRide/`).changes;
+    const replies = scene.history.under(cellKeys('city', 'north').lane.replies).changes;
+    const results = replies.filter(({ key }) => key.endsWith('/north/requestRide'));
     expect(
       results.filter(({ value }) => value === '{"value":"ada"}'),
       'the rides of the driver',
