@@ -6,7 +6,12 @@ import { expect, it } from 'vitest';
 import { ROOT } from '../support/harness/paths.js';
 import { CURRENT_MANUAL } from './manuals.js';
 
-const UPGRADE_PAGES = ['CHANGELOG.md', 'docs/guide/upgrading.md', 'docs/reference/pre-releases.md'];
+const UPGRADE_PAGES = [
+  'CHANGELOG.md',
+  'docs/guide/upgrading.md',
+  'docs/reference/pre-releases.md',
+  'docs/reference/upgrading-programs.md',
+];
 
 /** It quotes the errors' messages, and one that refuses an old program names the release to upgrade to. */
 const ERRORS_PAGE = 'docs/reference/errors.md';
