@@ -68,8 +68,11 @@ export function addRecipeMetrics(sources: Sources, latest: () => Survey): void {
   };
 
   const groups = gaugesOf(() => latest().groups);
-  groups.by('state', 'hexkeep_ownership_resources', 'Resources of a group: `owned`, or the reason why not.', (group) =>
-    countsOf(group.resources, RESOURCE_STATES),
+  groups.by(
+    'state',
+    'hexkeep_ownership_resources',
+    'Resources of a group, or lanes of a service: `owned`, or the reason why not.',
+    (group) => countsOf(group.resources, RESOURCE_STATES),
   );
   groups.by('state', 'hexkeep_ownership_workers', 'Workers of a group.', (group) =>
     countsOf(group.workers, WORKER_STATES),

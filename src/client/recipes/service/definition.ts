@@ -77,11 +77,11 @@ export type MethodContext<State extends Schemas, Stored extends Schemas = Record
   Omit<MethodTools<State, Stored>, keyof State | keyof Stored> & {
     /** The ID of the cell. */
     readonly cell: string;
-    /** The fencing token of the cell's owner. The library checks it, so a method needs it only to record it. */
+    /** The fencing token of the owner of the cell's lane. The library checks it, so a method needs it only to record it. */
     readonly token: number;
     /** The call's transaction, for `queue.enqueueIn`, `outbox.addIn`, `collection.in` and any other key. */
     readonly tx: StmAttempt;
-    /** Aborts when the method has timed out or the worker loses the cell. */
+    /** Aborts when the method has timed out or the worker loses the cell's lane. */
     readonly signal: AbortSignal;
   };
 
@@ -104,7 +104,7 @@ export interface ServiceDefinition<
   M = Methods<State, Stored>,
   Q = unknown,
 > {
-  /** The collections that the owner keeps in memory, each with a schema or `typed<T>()`. */
+  /** The collections that the owner keeps in memory while the cell is in use, each with a schema or `typed<T>()`. */
   readonly state?: State;
   /** The collections that may grow without limit. Methods read them by ID, with one request for each read. */
   readonly stored?: Stored;

@@ -153,7 +153,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
     return Object.fromEntries([...collectionsOf('state'), ...collectionsOf('stored')]);
   }
 
-  /** Lists the sends and then the timers of a cell that have not taken effect, by their IDs. It is not a snapshot. */
+  /** Lists the pending sends of a cell in their order, then its failed sends, and then its timers. It is not a snapshot. */
   async *sends(cell: string, options: CallOptions = {}): AsyncGenerator<SendStatus> {
     yield* new CellSends(this.#calling, cell, options).list();
   }

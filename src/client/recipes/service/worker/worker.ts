@@ -15,12 +15,12 @@ import { traceCall } from '../spans.js';
 import type { Request } from '../stored/results.js';
 import type { Lane } from './lane.js';
 
-/** Serves its share of the cells until it or its client is closed. It recovers from every error. */
+/** Serves the cells of its share of the lanes until it or its client is closed. It recovers from every error. */
 export class CellWorker implements AsyncDisposable {
   readonly #group: SharedGroup;
   readonly #lanes: ReadonlyMap<string, Lane>;
   readonly #worker: OwnershipWorker;
-  /** Whether the worker follows its cells and their calls. It suits a readiness probe. */
+  /** Whether the worker follows its lanes and their calls. It suits a readiness probe. */
   readonly sync: Sync;
 
   /** @internal */
@@ -38,7 +38,7 @@ export class CellWorker implements AsyncDisposable {
 
   /**
    * Runs a call that a router has sent over the application's own transport. Pass the caller's `id`, because a router repeats
-   * requests. Rejects like a call through the store, or with UNAVAILABLE if the worker does not own the cell.
+   * requests. Rejects like a call through the store, or with UNAVAILABLE if the worker does not own the cell's lane.
    */
   handle(
     cell: string,
@@ -63,7 +63,7 @@ export class CellWorker implements AsyncDisposable {
     return await traceCall(this.#group, 'handle', [cell, method], request, handle);
   }
 
-  /** Hands over the cells with their waiting calls. See `OwnershipWorker.close`. */
+  /** Hands over the lanes with their waiting calls. See `OwnershipWorker.close`. */
   close(options?: CallOptions): Promise<void> {
     return this.#worker.close(options);
   }
