@@ -108,10 +108,10 @@ export const serviceErrors = {
       Code.failedPrecondition,
       `the service ${quoted(group)} still has the keys or workers of 0.6.0 or earlier: stop those workers, and start one of this release, which upgrades the keys`,
     ),
-  stillUpgrading: (group: string, keys: number, total: number): RpcError =>
+  stillUpgrading: (group: string, progress: string): RpcError =>
     new RpcError(
       Code.unavailable,
-      `the keys of the service ${quoted(group)} are being upgraded, and ${keys}${total > 0 ? ` of ${total}` : ''} have moved: wait, and check that a worker runs`,
+      `the service ${quoted(group)} is being upgraded, and ${progress}: wait, and check that a worker runs`,
       true,
     ),
   formatNotRead: (cause?: unknown): RpcError =>

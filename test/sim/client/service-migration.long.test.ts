@@ -153,7 +153,9 @@ it('moves a large cell, large values and thousands of sends of one commit, and s
       if (progress.includes(undefined)) break;
     }
     expect(new Set(shown).size).toBeGreaterThan(3);
-    expect(warnings).toHaveBeenCalledWith(expect.stringContaining('of 2906 have moved'), { code: 'HEXKEEP_MIGRATION' });
+    expect(warnings).toHaveBeenCalledWith(expect.stringContaining('of 2906 keys have moved'), {
+      code: 'HEXKEEP_MIGRATION',
+    });
   }));
 
 regionsTest('refuses a placement rule of one cell, and accepts one of the whole group', FIVE, async (scene) => {

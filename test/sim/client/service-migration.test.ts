@@ -4,6 +4,9 @@ import { expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
 import { type Client, Code, type Session } from '../../../src/client/index.js';
+import { Layout } from '../../../src/client/recipes/ownership/layout.js';
+import { inspectGroup } from '../../../src/client/recipes/service/status/status.js';
+import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import { cellKeys } from '../../support/service-keys.js';
 import { collect, inScene } from './recipe-scene.js';
 import { DISTANT_MS, diaryOf, expectMigrated, keysOfCells, OldProgram, writeOldGroup } from './service-old-keys.js';
@@ -106,11 +109,13 @@ it('lets the users of a new group pass without a write, in their order', () =>
   }));
 
 it('says how far an abandoned migration has come, and the next worker completes it', () =>
-  inScene(async ({ client }) => {
+  inScene(async ({ client, cluster }) => {
     await new OldProgram(client).put('a/owner/state/log/all', ['old']);
     await client.kv.put(FORMAT, '{"lanes":64,"moving":{"keys":7,"total":8}}');
     const diary = diaryOf(client);
     await expect(diary.at('a').notes(undefined, BRIEFLY)).rejects.toMatchObject(failure(Code.unavailable, '7 of 8'));
+    const { service } = await inspectGroup(readerOf(cluster.connection('operator'), {}), new Layout('diary'));
+    expect(service?.error).toContain('7 of 8 keys have moved');
     await diary.serve();
     expect(await diary.at('a').notes()).toEqual(['old']);
   }));

@@ -4,7 +4,6 @@
 //   {"lanes":64}                   all keys are in lanes
 
 import { LANE_COUNT } from '../../ownership/lanes.js';
-import type { Layout } from '../../ownership/layout.js';
 import { parsed } from '../../shared/reader.js';
 
 export interface MigrationProgress {
@@ -18,8 +17,6 @@ export type Format =
   | { readonly state: 'missing' | 'current' | 'unknown' }
   | { readonly state: 'moving'; readonly progress: MigrationProgress };
 
-export const formatKeyOf = (layout: Layout): string => `${layout.group}format`;
-
 export const encodeFormat = (moving?: MigrationProgress): string => JSON.stringify({ lanes: LANE_COUNT, moving });
 
 export function decodeFormat(value: Uint8Array | undefined): Format {
@@ -28,4 +25,14 @@ export function decodeFormat(value: Uint8Array | undefined): Format {
   if (lanes !== LANE_COUNT || Object.keys(others).length > 0) return { state: 'unknown' };
   if (!moving) return { state: 'current' };
   return { state: 'moving', progress: { keys: Number(moving.keys) || 0, total: Number(moving.total) || 0 } };
+}
+
+export const describeProgress = ({ keys, total }: MigrationProgress): string =>
+  total === 0 ? 'the keys are being counted' : `${keys} of ${total} keys have moved`;
+
+/** Why a status cannot count what waits in a group with this format. `hasOldWorkers` says whether workers of 0.6.0 serve it. */
+export function gapOfFormat(format: Format, hasOldWorkers: boolean): string | undefined {
+  if (format.state === 'moving') return `the service is being upgraded, and ${describeProgress(format.progress)}`;
+  if (format.state === 'unknown') return 'a later release has upgraded the service';
+  return format.state === 'missing' && hasOldWorkers ? 'the service still runs on 0.6.0 or earlier' : undefined;
 }

@@ -9,6 +9,7 @@ import { inBackground } from '../../../connection/direct-writes.js';
 import { CALL_TIMEOUT_MS_DEFAULT, type CallOptions } from '../../../connection/options.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { decodeWorker } from '../../ownership/records.js';
+import { describeProgress } from './format.js';
 import { hasOldKeys } from './old-keys.js';
 import { POLL_MS, readGroup } from './prepare.js';
 
@@ -78,10 +79,8 @@ export class UpgradeGate {
     const { connection, layout } = this.#access;
     const { binding } = connection;
     const { format, strangers, revision } = await readGroup(this.#access);
-    if (format.state === 'moving') {
-      const { keys, total } = format.progress;
-      return () => serviceErrors.stillUpgrading(layout.name, keys, total);
-    }
+    if (format.state === 'moving')
+      return () => serviceErrors.stillUpgrading(layout.name, describeProgress(format.progress));
     if (format.state === 'missing') {
       const hasOldWorkers = strangers.some(({ value }) => decodeWorker(value).service !== undefined);
       if (hasOldWorkers || (await hasOldKeys(this.#access, (request) => request({}))))

@@ -10,11 +10,12 @@ import { WRITES_PER_TXN_MAX } from '../../../base/limits.js';
 import { op, when } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { commitRepeatable } from '../../shared/commits.js';
-import { encodeFormat, formatKeyOf, type MigrationProgress } from './format.js';
+import { describeProgress, encodeFormat, type MigrationProgress } from './format.js';
 import { Mover } from './mover.js';
 import { type OldKey, oldKeysUnder } from './old-keys.js';
 
 const PUBLISH_EVERY_MS = 1_000;
+const WARN_AFTER_MS = 3_000;
 const WARN_EVERY_MS = 10_000;
 const REMOVED_PER_TXN = 1_000;
 
@@ -29,7 +30,7 @@ export class Migration {
   /** That of this worker's last write of the format key. */
   #revision: number;
   #publishedMs: number;
-  #warnedMs: number;
+  #warnAtMs: number;
 
   /** The worker has written `progress` to the format key at `revision`. */
   constructor(access: GroupAccess, signal: AbortSignal, progress: MigrationProgress, revision: number) {
@@ -39,7 +40,7 @@ export class Migration {
     this.#progress = progress;
     this.#revision = revision;
     this.#publishedMs = access.connection.environment.nowMs();
-    this.#warnedMs = this.#publishedMs;
+    this.#warnAtMs = this.#publishedMs + WARN_AFTER_MS;
   }
 
   /** Resolves when the format is current, or when the turn has ended. */
@@ -99,19 +100,16 @@ export class Migration {
     const nowMs = connection.environment.nowMs();
     this.#progress = { ...this.#progress, keys: this.#progress.keys + keys };
     if (nowMs - this.#publishedMs >= PUBLISH_EVERY_MS) await this.#publish(encodeFormat(this.#progress));
-    if (nowMs - this.#warnedMs < WARN_EVERY_MS) return;
-    this.#warnedMs = nowMs;
-    const { keys: moved, total } = this.#progress;
-    process.emitWarning(
-      `the service ${JSON.stringify(layout.name)} starts when its keys are upgraded: ${total === 0 ? 'they are being counted' : `${moved} of ${total} have moved`}`,
-      { code: 'HEXKEEP_MIGRATION' },
-    );
+    if (nowMs < this.#warnAtMs) return;
+    this.#warnAtMs = nowMs + WARN_EVERY_MS;
+    const text = `the service ${JSON.stringify(layout.name)} starts when it is upgraded: ${describeProgress(this.#progress)}`;
+    process.emitWarning(text, { code: 'HEXKEEP_MIGRATION' });
   }
 
   /** Writes the format key and runs `ops`, unless the turn has ended. Resolves to the revision. */
   async #publish(value: string, ...ops: RequestOpInit[]): Promise<number> {
     const { connection, layout } = this.#access;
-    const key = formatKeyOf(layout);
+    const key = layout.format;
     const request = {
       compare: [when.modRevision(key, '=', this.#revision)],
       success: [op.put(key, value), ...ops],

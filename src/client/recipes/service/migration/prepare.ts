@@ -12,7 +12,7 @@ import { decodeWorker, servesLanes } from '../../ownership/records.js';
 import { commitRepeatable } from '../../shared/commits.js';
 import { textAfter, utf8 } from '../../shared/reader.js';
 import { fenceOp } from './fence.js';
-import { decodeFormat, encodeFormat, type Format, formatKeyOf, type MigrationProgress } from './format.js';
+import { decodeFormat, encodeFormat, type Format, type MigrationProgress } from './format.js';
 import { Migration } from './migration.js';
 import { refuseCellsNamedLikeLanes, refusePlacedCells } from './obstacles.js';
 import { hasOldKeys } from './old-keys.js';
@@ -40,11 +40,11 @@ export async function readGroup({ kv, layout }: GroupAccess, signal?: AbortSigna
   const lanes = op.range(layout.resource(first), `${layout.resource(last)}\0`, { keysOnly: true });
   const { responses, header } = await kv
     .txn()
-    .do(op.get(formatKeyOf(layout)), op.prefix(layout.workers), lanes)
+    .do(op.get(layout.format), op.prefix(layout.workers), lanes)
     .commit(signal === undefined ? {} : { signal });
   const [[stored] = [], registered = [], resources = []] = responses.map(({ responseRange }) => responseRange?.kvs);
   const format = decodeFormat(stored?.value);
-  if (format.state === 'unknown') throw serviceErrors.unknownFormat(formatKeyOf(layout));
+  if (format.state === 'unknown') throw serviceErrors.unknownFormat(layout.format);
   const workers = registered.filter(({ lease }) => lease !== 0n);
   const added = new Set(resources.map(({ key }) => textAfter(layout.resources, key)));
   return {
@@ -111,13 +111,13 @@ class Preparation {
     await refusePlacedCells(this.#access, signal);
     // An old worker that has come and gone during the search has rewritten the plan.
     const wasIdle = when.modRevision(layout.plan, '<', group.revision + 1);
-    const writes = [op.put(formatKeyOf(layout), encodeFormat()), ...this.#additionsOf(group)];
+    const writes = [op.put(layout.format, encodeFormat()), ...this.#additionsOf(group)];
     return (await this.#commit(group, writes, wasIdle)).succeeded;
   }
 
   async #migrate(group: GroupState, progress: MigrationProgress): Promise<void> {
     await refusePlacedCells(this.#access, this.#signal);
-    const start = op.put(formatKeyOf(this.#access.layout), encodeFormat(progress));
+    const start = op.put(this.#access.layout.format, encodeFormat(progress));
     const { succeeded, header } = await this.#commit(group, [start]);
     if (!succeeded) return;
     this.#isUnderWay = true;
@@ -131,7 +131,7 @@ class Preparation {
   /** Commits `writes` unless the format has changed. It adds a missing fence, unless a worker has registered, which would be older. */
   async #commit(group: GroupState, writes: RequestOpInit[], ...conditions: CompareInit[]): Promise<TxnResponse> {
     const { connection, layout } = this.#access;
-    const compare = [when.modRevision(formatKeyOf(layout), '=', group.formatRevision), ...conditions];
+    const compare = [when.modRevision(layout.format, '=', group.formatRevision), ...conditions];
     const success = [...writes];
     if (!group.isFenced) {
       compare.push(when.all(when.createRevision(layout.workers, '<', group.revision + 1), prefixEnd(layout.workers)));

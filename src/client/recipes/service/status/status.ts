@@ -9,6 +9,7 @@ import type { Layout } from '../../ownership/layout.js';
 import { decodeWorker } from '../../ownership/records.js';
 import { type GroupStatus, readStatus } from '../../ownership/status.js';
 import { ageMsOf, folder, oneKey, type Reader, readNamed } from '../../shared/reader.js';
+import { decodeFormat, gapOfFormat } from '../migration/format.js';
 import { probe } from './probe.js';
 import {
   addFigures,
@@ -105,7 +106,8 @@ export async function inspectGroup(reader: Reader, layout: Layout, agesMax?: num
   const figures = reportedCells(reports);
   const rest = reports.map((report) => report.rest).reduce(addFigures, NO_CALLS);
   const reportedWaiting = [...figures.values()].reduce(addFigures, rest).waiting;
-  const { cells: probed, waiting, deadLetters, error } = await probe(reader, layout, agesMax);
+  const { cells: probed, waiting, deadLetters, error: unread } = await probe(reader, layout, agesMax);
+  const error = gapOfFormat(decodeFormat(pages.format.kvs[0]?.value), isServed) ?? unread;
   for (const one of probed) figures.set(one.cell, withProbed(figures.get(one.cell) ?? NO_CALLS, one));
   if (!isService && figures.size === 0 && error === undefined) return { ...group, service: undefined };
 
