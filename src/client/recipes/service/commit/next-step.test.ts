@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { FULL_PACE, nextStep, type Outcome, type Pace } from './next-step.js';
 
-const design = readFileSync(new URL('../../../../docs/design/services.md', import.meta.url), 'utf8');
+const design = readFileSync(new URL('../../../../../docs/design/services.md', import.meta.url), 'utf8');
 const ROW = /^\| `(\w+)`(, repeated)? \|[^|]*\| `(\w+)`[^|]*\| (doubled|halved|unchanged) \|$/gm;
 const rows = [...design.matchAll(ROW)].map(([, outcome, repeated, action, size]) => ({
   outcome: outcome as Outcome,
@@ -15,7 +15,6 @@ it('the design page has a row for each outcome', () => {
   const all: Record<Outcome, true> = {
     committed: true,
     conflict: true,
-    partFailed: true,
     guardFailed: true,
     refused: true,
     directCallRefused: true,
@@ -37,7 +36,7 @@ it.each(rows)('$outcome after $conflicts conflicts leads to $action', ({ outcome
 it('charges only a lone call, and not for the first conflict or a failure of the store', () => {
   const charges: unknown[] = [];
   let pace: Pace = FULL_PACE;
-  for (const outcome of ['storeFailed', 'conflict', 'conflict', 'refused', 'storeFailed', 'partFailed'] as const) {
+  for (const outcome of ['storeFailed', 'conflict', 'conflict', 'refused', 'storeFailed', 'guardFailed'] as const) {
     const step = nextStep(pace, outcome, 1);
     charges.push(step.charge);
     pace = step.pace;

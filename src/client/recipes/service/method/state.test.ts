@@ -4,8 +4,10 @@ import type { Kv } from '../../../kv/kv.js';
 import { StmAttempt } from '../../../stm/stm.js';
 import { Layout } from '../../ownership/layout.js';
 import { Memory } from '../reads/memory.js';
-import { keysOf } from '../stored/results.js';
+import { changeOf } from '../stored/entry.js';
+import { keysOf } from '../stored/keys.js';
 import { CellCollection } from './state.js';
+import { StateUse } from './state-use.js';
 
 const keys = keysOf(new Layout('cells'), 'north');
 const codec = new Codec(`${keys.state}free/`, typed<number>());
@@ -16,23 +18,12 @@ it.each([
 ])('a cell with %i values of %i bytes takes no more until one is deleted', (length, bytes) => {
   const stored = { value: Buffer.alloc(bytes), createRevision: 1, modRevision: 1, version: 1, lease: 0n };
   const kvs = Array.from({ length }, (_, id) => ({ ...stored, key: Buffer.from(codec.keyOf(String(id))) }));
-  const memory = new Memory(keys, kvs, 1);
-  const free = new CellCollection(new StmAttempt({} as Kv, {}), memory, codec);
+  const memory = Memory.of(keys, kvs.map(changeOf), 1);
+  const free = new CellCollection(new StmAttempt({} as Kv, {}), memory, codec, new StateUse(memory));
   expect(() => free.put('new', 1)).toThrow('the state of "north" would exceed 10000 values or 16 MiB');
   free.put('1', 7);
   free.delete('0');
   free.put('new', 8);
   expect([free.get('1'), free.get('new'), free.size]).toEqual([7, 8, length]);
   expect([free.delete('new'), free.delete('new')]).toEqual([true, false]);
-});
-
-it('memory does not take a progress notification for the events that it may have overtaken', () => {
-  const key = Buffer.from(`${keys.state}free/a`);
-  const memory = new Memory(keys, [], 5);
-  memory.apply([], 9);
-  expect(memory.revision).toBe(5);
-  memory.apply([{ key, kv: { key, value: Buffer.of(), createRevision: 7, modRevision: 7, version: 1, lease: 0n } }], 9);
-  expect(memory.revision).toBe(7);
-  memory.apply([{ key, kv: undefined }], 0);
-  expect(memory.revision).toBe(0);
 });
