@@ -36,8 +36,8 @@ it('serves new calls again after a gap in which the old ones have reached their 
     await using _ = await serving;
     const codes = await Promise.all(outcomes);
     expect([codes[0], new Set(codes.slice(80))]).toEqual([Code.deadlineExceeded, new Set([undefined])]);
-    // The scene's session, the worker's, the calls, the results and the withdrawals, however many objects the service has.
-    expect(await scene.client.lease.list()).toHaveLength(5);
+    // The scene's session, the worker's, the fence against 0.6.0, the calls, the results and the withdrawals, however many objects the service has.
+    expect(await scene.client.lease.list()).toHaveLength(6);
   }));
 
 it.each(['conflict', 'hangInPart'] as const)('%s delays other calls for one timeout', (method) =>

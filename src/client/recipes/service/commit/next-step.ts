@@ -52,11 +52,9 @@ export interface Pace {
   readonly callsMax: number;
   /** Conflicts since the last successful commit. */
   readonly conflicts: number;
-  /** Failures of the store since the last successful commit. */
-  readonly storeFailures: number;
 }
 
-export const FULL_PACE: Pace = { callsMax: WRITES_PER_TXN_MAX, conflicts: 0, storeFailures: 0 };
+export const FULL_PACE: Pace = { callsMax: WRITES_PER_TXN_MAX, conflicts: 0 };
 
 export type Charge = 'conflict' | 'refusal';
 
@@ -88,12 +86,12 @@ export function nextStep(pace: Pace, outcome: Outcome, calls: number): Step {
       return { action: 'passOnRefusal', pace: halved };
     case 'otherKeysFailed':
       // A call would be withdrawn at its deadline, but a send would block the cell for the whole outage.
-      return { action: 'stall', pace: { ...pace, callsMax: 1, storeFailures: pace.storeFailures + 1 } };
+      return { action: 'stall', pace: { ...pace, callsMax: 1 } };
     case 'failureNotStored':
       return { action: 'setAside', pace };
     case 'guardFailed':
     case 'storeFailed':
-      return { action: 'backOff', pace: { ...pace, storeFailures: pace.storeFailures + 1 } };
+      return { action: 'backOff', pace };
     case 'cancelled':
       return { action: 'stop', pace };
   }
