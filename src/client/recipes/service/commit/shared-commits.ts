@@ -2,13 +2,15 @@
 //
 // Invariant: no transaction of a request writes what another one uses, because their comparisons do not see each other's writes.
 
-import type { TxnRequestInit, TxnResponse } from '../../../../../proto/gen/rpc.js';
+import { SpaceReserve, type TxnRequestInit, type TxnResponse } from '../../../../../proto/gen/rpc.js';
+import { errors } from '../../../../errors.js';
 import { keyOfName } from '../../../base/bytes.js';
 import { NESTED_PER_TXN_MAX } from '../../../base/limits.js';
 import { rootOf } from '../../../connection/namespace.js';
 import type { CallOptions } from '../../../connection/options.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { commitOnce, commitTogether } from '../../shared/commits.js';
+import { isKnownAsHexkeep } from '../../shared/server-kind.js';
 import { type LaneKeys, laneKeysOf } from '../stored/keys.js';
 import { LaneBatcher } from '../stored/lane-batcher.js';
 import type { Footprint } from './footprint.js';
@@ -17,6 +19,12 @@ import type { Footprint } from './footprint.js';
 const SHARED_BYTES_MAX = 8 * 1024;
 /** In place of a number of readers. */
 const WRITTEN = -1;
+
+/** A request would get the highest reserve of its transactions. At a full quota it is refused instead, and each is sent again alone. */
+function withLowestReserve(txns: readonly TxnRequestInit[]): readonly TxnRequestInit[] {
+  const lowest = Math.min(...txns.map(({ reserve = SpaceReserve.NO_RESERVE }) => reserve)) as SpaceReserve;
+  return txns.map((txn) => (txn.reserve === lowest ? txn : { ...txn, reserve: lowest }));
+}
 
 export class SharedCommits {
   readonly #access: GroupAccess;
@@ -28,14 +36,20 @@ export class SharedCommits {
     this.#access = access;
     this.#batcher = new LaneBatcher(
       access,
-      (requests, options) => commitTogether(access.connection, requests, options),
+      (requests, options) => commitTogether(access.connection, withLowestReserve(requests), options),
       NESTED_PER_TXN_MAX,
     );
   }
 
-  /** For a small transaction whose keys in one lane no other uses. A request gets the highest reserve of its transactions. */
+  /** For a small transaction whose keys in one lane no other uses. `others` names any further partitions that it needs. */
   sendWithin(lane: LaneKeys, txn: TxnRequestInit, options: CallOptions, others = ''): Promise<TxnResponse> {
-    return this.#batcher.add(lane, txn, options, `${txn.reserve}${others}`);
+    const { connection } = this.#access;
+    return this.#batcher.add(lane, txn, options, others).catch((error: unknown) => {
+      // The batcher does not divide such a request, because etcd may have applied it. etcd has no reserve.
+      const mayFitAlone = errors.noSpace.is(error) && Boolean(txn.reserve) && isKnownAsHexkeep(connection);
+      if (!mayFitAlone) throw error;
+      return commitOnce(connection, txn, options);
+    });
   }
 
   /** `bytes` is the size of the transaction's writes. */
