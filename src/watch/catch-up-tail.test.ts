@@ -40,7 +40,7 @@ it.each([
   write(1);
   const seen: number[] = [];
   const event: Receiver['event'] = (_watcher, revision) => void seen.push(revision);
-  const receiver = { hasRoom: true, lagging: 0, event, caughtUp: () => {} } as unknown as Receiver;
+  const receiver = { hasRoom: true, lagging: new Set(), event, caughtUp: () => {} } as unknown as Receiver;
   const span = { key: 'a', end: undefined };
   feed.add(new Watcher(0, feed, receiver, { span, startRevision: 1, prevKv: false, noPut: false, noDelete: false }));
   await cluster.scheduler.settle();

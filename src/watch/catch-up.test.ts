@@ -111,7 +111,7 @@ it('a watch catches up with a constant writer although other partitions take eve
   write();
   const seen: number[] = [];
   const event: Receiver['event'] = (_, revision) => void seen.push(revision);
-  const receiver = { hasRoom: true, lagging: 0, event, caughtUp: () => {} } as unknown as Receiver;
+  const receiver = { hasRoom: true, lagging: new Set(), event, caughtUp: () => {} } as unknown as Receiver;
   const options = {
     span: { key: 'a', end: undefined },
     startRevision: 1,

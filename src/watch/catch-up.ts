@@ -100,7 +100,7 @@ export class CatchUp {
     if (keptMs > 0) this.#keptUntilMs.set(watcher, this.#runtime.clock.monotonicMs() + keptMs);
     this.#queue.add(watcher);
     this.#index.add(watcher);
-    watcher.receiver.lagging++;
+    watcher.receiver.lagging.add(watcher);
     if (this.#isOvertaken(watcher, this.#feed.source.compactRevision)) this.#cancel(watcher);
     else this.kick();
   }
@@ -109,7 +109,7 @@ export class CatchUp {
     this.#queue.delete(watcher);
     this.#keptUntilMs.delete(watcher);
     this.#index.remove(watcher);
-    watcher.receiver.lagging--;
+    watcher.receiver.lagging.delete(watcher);
   }
 
   close(): void {

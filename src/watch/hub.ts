@@ -237,13 +237,11 @@ export class Hub implements StreamHost, ReroutingHost {
     for (const { watchers } of [...this.#streams, ...this.#subscriptions]) yield* [...watchers];
   }
 
-  /** Skips the streams without a lagging watcher. Nothing may open or close a watch during the iteration. */
+  /** Nothing may open or close a watch during the iteration. */
   *laggingWatchers(): Generator<Watcher> {
     if (this.slowWatchers === 0) return;
     for (const receivers of [this.#streams, this.#subscriptions])
-      for (const receiver of receivers)
-        if (receiver.lagging > 0)
-          for (const watcher of receiver.watchers) if (watcher.state === 'lagging') yield watcher;
+      for (const receiver of receivers) yield* receiver.lagging;
   }
 
   added(watcher: Watcher): void {
@@ -338,7 +336,7 @@ class LocalSubscription implements Receiver {
   readonly isEncoding = false;
   readonly isStalled = false;
   readonly watchers: Watcher[] = [];
-  lagging = 0;
+  readonly lagging = new Set<Watcher>();
   /** The first revision whose events the listener gets. */
   readonly startRevision: number;
   readonly #listener: SubscriptionListener;

@@ -97,7 +97,7 @@ export class Stream implements Receiver {
    * watches can keep it full for as long as their load lasts. The turn is `taken` until the chunk has been queued.
    */
   #historyTurn: 'none' | 'offered' | 'taken' = 'none';
-  lagging = 0;
+  readonly lagging = new Set<Watcher>();
 
   constructor(host: StreamHost, sink: WatchSink) {
     this.#host = host;
@@ -267,7 +267,7 @@ export class Stream implements Receiver {
       this.#host.blockedStreams.add(this);
     }
     if (this.#sendQueue.controls === 0) this.#sizeMax = this.size;
-    if (this.lagging > 0 && this.hasRoom) this.#resume();
+    if (this.lagging.size > 0 && this.hasRoom) this.#resume();
   }
 
   /** Sends a progress notification if the watch is synced and has been idle for the interval. */
@@ -401,7 +401,7 @@ export class Stream implements Receiver {
     const at = this.#progressAt;
     if (at === undefined) return;
     if (this.#deferral !== undefined) return this.#respondBeforeDeferred(at);
-    if (this.lagging > 0) return;
+    if (this.lagging.size > 0) return;
     let revision = this.size === 0 ? this.#host.revision() : Number.MAX_SAFE_INTEGER;
     let furthest = this.#sendQueue.revision;
     let behind = false;
@@ -447,8 +447,8 @@ export class Stream implements Receiver {
 
   #resume(): void {
     let last: Feed | undefined;
-    for (const watcher of this.#byWatcher.keys()) {
-      if (watcher.state !== 'lagging' || watcher.feed === last) continue;
+    for (const watcher of this.lagging) {
+      if (watcher.feed === last) continue;
       last = watcher.feed;
       last.resume();
     }

@@ -54,8 +54,8 @@ export interface Receiver {
   /** Called when a feed that the receiver waits for has advanced. */
   advanced(): void;
   readonly watchers: Iterable<Watcher>;
-  /** The number of lagging watchers. Maintained by CatchUp. */
-  lagging: number;
+  /** Its lagging watchers. Maintained by CatchUp. */
+  readonly lagging: Set<Watcher>;
 }
 
 /** A watcher's unsent response. */

@@ -80,6 +80,9 @@ function pingIntervalMsOf(client: grpc.Client): number | undefined {
 const channelOptions = (settings: ChannelSettings): grpc.ChannelOptions => ({
   'grpc.max_receive_message_length': -1,
   'grpc.max_send_message_length': -1,
+  // A connection receives at most one window in each round trip, and a busy process takes a whole tick for that. With the
+  // default of 64 KiB, watches that have fallen behind cannot catch up.
+  'grpc-node.flow_control_window': 1024 * 1024,
   'grpc.keepalive_time_ms': Math.min(settings.keepaliveTimeMs, NODE_TIMER_MS_MAX),
   // `closeWhenSilent` applies the timeout. This one is for a runtime whose sockets do not count what HTTP/2 reads, and
   // for an unknown interval.

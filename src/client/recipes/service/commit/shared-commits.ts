@@ -34,6 +34,8 @@ export class SharedCommits {
 
   constructor(access: GroupAccess) {
     this.#access = access;
+    // The answer is needed only at a full quota, and takes a request.
+    isKnownAsHexkeep(access.connection);
     this.#batcher = new LaneBatcher(
       access,
       (requests, options) => commitTogether(access.connection, withLowestReserve(requests), options),
