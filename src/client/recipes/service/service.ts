@@ -185,7 +185,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
 
   /**
    * Joins the group, and serves the cells of a share of its lanes, balanced by their calls. Rejects if the worker cannot be registered, and with
-   * FAILED_PRECONDITION if the group has another service, or workers of 0.6.0. It first moves the keys of that release, however long that takes.
+   * FAILED_PRECONDITION if the group has another service, or workers with the former keys. After an upgrade it first moves those keys, however long that takes.
    */
   async serve(options: ServeOptions = {}): Promise<CellWorker> {
     return await explainingDenial(this.#calling, serve(this.#calling, this.#definition, options));
