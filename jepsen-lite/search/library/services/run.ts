@@ -2,6 +2,7 @@
 // calls with one disturbance in its midst. Most seeds end with one of the episodes.
 
 import { op } from '../../../../src/client/index.js';
+import { LANE_COUNT } from '../../../../src/client/recipes/ownership/lanes.js';
 import { errors } from '../../../../src/errors.js';
 import { changeRules, moveSlots } from '../../../nemesis/rules.js';
 import { SimRandom } from '../../../runtime/random.js';
@@ -22,6 +23,7 @@ import { expectCurrentReads } from './episodes/reading.js';
 import { expiringResults, idleCells } from './episodes/silence.js';
 import type { Stage } from './episodes/stage.js';
 import { expectNoLeftovers } from './episodes/tidying.js';
+import { withLanes } from './few-lanes.js';
 import { Fleet } from './fleet.js';
 import { coinsOf, GROUP, itemsOf, lanePrefixOf } from './keys.js';
 import { Upgrade } from './migration/upgrade.js';
@@ -37,6 +39,8 @@ const STEPS_PER_BURST = 20;
 const STUCK_MS = 60_000;
 /** So many puts fit in one transaction. */
 const PUTS_MAX = 128;
+/** The cells that keys.ts puts in different lanes are still apart with so few. */
+const FEW_LANES = 8;
 
 /** Each episode with its share of the seeds, and the rounds before it. A costly episode has fewer. */
 const EPISODES = {
@@ -57,6 +61,7 @@ interface Plan {
   readonly episode: Episode;
   readonly members: number;
   readonly partitions: number;
+  readonly lanes: number;
   readonly hasFaults: boolean;
   readonly hasUsers: boolean;
   readonly hasLargeCalls: boolean;
@@ -93,6 +98,7 @@ function planOf(seed: number): Plan {
     memoryBytes: [1, 1, 4_000][random.below(8)],
     backlogRound: random.below(10),
     migrates: random.float() < 0.2,
+    lanes: random.float() < 0.9 ? FEW_LANES : LANE_COUNT,
   };
 }
 
@@ -247,8 +253,12 @@ class Rounds {
   }
 }
 
-export async function runServiceSeed(seed: number, trace?: (line: string) => void): Promise<SeedResult> {
+export function runServiceSeed(seed: number, trace?: (line: string) => void): Promise<SeedResult> {
   const plan = planOf(seed);
+  return withLanes(plan.lanes, () => runPlan(seed, plan, trace));
+}
+
+async function runPlan(seed: number, plan: Plan, trace: ((line: string) => void) | undefined): Promise<SeedResult> {
   const { episode, members, partitions } = plan;
   const cluster = new SimCluster(seed, members, {
     partitions,

@@ -22,5 +22,5 @@ export function laneOf(cell: string): string {
   let hash = 0x811c9dc5;
   for (let i = 0; i < cell.length; i++) hash = Math.imul(hash ^ cell.charCodeAt(i), 0x01000193);
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
-  return LANES[(hash ^ (hash >>> 13)) & (LANE_COUNT - 1)] as string;
+  return LANES[(hash ^ (hash >>> 13)) & (LANES.length - 1)] as string;
 }
