@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { type Client, type FinishedCall, typed } from '../../../src/client/index.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { collect, inScene, type Scene } from './recipe-scene.js';
 
 const CELLS = ['centre', 'a', 'b', 'c', 'd', 'e', 'f'];
@@ -46,15 +47,15 @@ const cityOf = (client: Client) =>
     },
   });
 
-/** Gives each cell a worker of its own, and resolves to the list of their finished calls. */
+/** Starts a worker for each cell, and resolves to the list of their finished calls. */
 async function serve({ client, cluster, sleep }: Scene, cells: readonly string[]): Promise<FinishedCall[]> {
   const calls: FinishedCall[] = [];
-  const workers = await Promise.all(
+  await Promise.all(
     cells.map((name) => cityOf(cluster.client(`worker-${name}`)).serve({ name, onCall: (call) => calls.push(call) })),
   );
-  await client.ownership.group('city').add([...cells]);
   await sleep(5_000);
-  expect(workers.map(({ owned }) => owned.length)).toEqual(cells.map(() => 1));
+  const owners = await Promise.all(cells.map((cell) => client.kv.getText(cellKeys('city', cell).lane.owner)));
+  expect(new Set(owners).size).toBeGreaterThan(cells.length / 2);
   return calls;
 }
 

@@ -47,6 +47,12 @@ async function inCluster(test: (cluster: SimCluster, sleep: (ms: number) => Prom
   expect(cluster.failures).toEqual([]);
 }
 
+/** Resolves to the name of a cell in a lane of the worker. */
+async function cellOf(client: Client, worker: string): Promise<string> {
+  for (let i = 0; ; i++)
+    if ((await client.kv.getText(cellKeys('counters', `cell-${i}`).lane.owner)) === worker) return `cell-${i}`;
+}
+
 /** While `isPaused`, no timer fires and no stream delivers. Unlike with a frozen machine, the simulator leaves the connections open. */
 function pausing(inner: ClientEnvironment, isPaused: () => boolean): ClientEnvironment {
   const channel: ClientEnvironment['channel'] = (...settings) => {
@@ -68,11 +74,11 @@ it.each([
   inScene(async ({ client, cluster, sleep }) => {
     let isPaused = false;
     const environment = pausing(cluster.connectionOptions('first').environment as ClientEnvironment, () => isPaused);
-    await countersOf(cluster.client('first', { environment })).serve(QUIET);
-    const cell = countersOf(client).at('a');
-    await cell.count();
+    await countersOf(cluster.client('first', { environment })).serve({ ...QUIET, name: 'first' });
     await using next = await countersOf(client).serve({ name: 'next' });
     await sleep(5_000);
+    const cell = countersOf(client).at(await cellOf(client, 'first'));
+    await cell.count();
     expect(next.owned).toEqual([]);
     const beganMs = cluster.world.nowMs;
     if (fate === 'dies') cluster.machine('first').crash(false);
@@ -150,13 +156,17 @@ it('a worker keeps the copy of a cell for two to four minutes after its last use
   inCluster(async (cluster, sleep) => {
     const open = vi.spyOn(NearCache, 'open');
     onTestFinished(() => open.mockRestore());
-    const counters = countersOf(cluster.client('app'));
-    await using _ = await counters.serve();
+    const client = cluster.client('app');
+    const counters = countersOf(client);
+    await using _ = await counters.serve({ name: 'app' });
+    await using _other = await countersOf(cluster.client('other')).serve({ name: 'other' });
+    await sleep(5_000);
+    const [own, copied] = [await cellOf(client, 'app'), await cellOf(client, 'other')];
     const loadsAfter = async (waitMs: number, count: number): Promise<number> => {
-      await counters.collections('b').counts.put('all', count);
+      await counters.collections(copied).counts.put('all', count);
       await sleep(waitMs);
-      expect(await counters.at('a').look('b')).toBe(count);
-      return open.mock.calls.filter(([, , , prefix]) => prefix === cellKeys('counters', 'b').state).length;
+      expect(await counters.at(own).look(copied)).toBe(count);
+      return open.mock.calls.filter(([, , , prefix]) => prefix === cellKeys('counters', copied).state).length;
     };
     expect(await loadsAfter(0, 1)).toBe(1);
     for (const count of [2, 3, 4]) expect(await loadsAfter(2 * MINUTE_MS - 1_000, count)).toBe(1);
