@@ -57,8 +57,8 @@ export const servicesMutants: readonly Mutant[] = [
     "When the server refuses a shared request for one cell's commit, the others count as applied: their effects are dropped.",
     {
       file: `${FOLDER}/commit/shared-commits.ts`,
-      find: 'commitTogether(access.connection, requests, options)',
-      replace: `commitTogether(access.connection, requests, options).catch((error: { code: number }) => {
+      find: 'withLowestReserve(requests), options)',
+      replace: `withLowestReserve(requests), options).catch((error: { code: number }) => {
         if (requests.length === 1 || ![3, 5].includes(error.code)) throw error;
         return requests.map((): TxnResponse => ({ succeeded: true, responses: [] }));
       })`,
@@ -69,8 +69,8 @@ export const servicesMutants: readonly Mutant[] = [
     'All commits of a shared request get the outcome of the first: a conflict is taken for a success.',
     {
       file: `${FOLDER}/commit/shared-commits.ts`,
-      find: 'commitTogether(access.connection, requests, options)',
-      replace: 'commitTogether(access.connection, requests, options).then((all) => all.fill(all[0] as TxnResponse))',
+      find: 'withLowestReserve(requests), options)',
+      replace: 'withLowestReserve(requests), options).then((all) => all.fill(all[0] as TxnResponse))',
     },
   ),
   mutant('lane-runs-one-cell', 'A lane runs one cell at a time: a slow method holds up the other cells.', {

@@ -53,8 +53,10 @@ function checkCompleteness(
     const runs = [...records.runs.values()].filter(
       (run) => run.call === call && run.worker === worker && run.token === token && run.era === era,
     );
+    // An evicted cell forgets the runs of the sends and timers that it has yet to commit.
+    const mayForget = call.kind !== 'call' && records.memoryBytes !== undefined;
     assert(
-      reported >= runs.length,
+      reported >= (mayForget ? 1 : runs.length),
       `${worker} has run call ${call.start} ${runs.length} times, and reported ${reported}`,
     );
   }
