@@ -10,6 +10,7 @@ import { Client } from '../../src/client/index.js';
 import { track } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { cleanEnvironment } from '../support/harness/programs.js';
+import { cellKeys } from '../support/service-keys.js';
 import { KVCTL, type Outcome, outputOf, ResidentKvctl, requireKvctl, run } from './run.js';
 
 let cluster: Cluster;
@@ -142,17 +143,33 @@ describe('results', () => {
     }
   }
 
-  test('the totals of a service are unknown if its sends are too large to read', async () => {
-    await client.ownership.group('large').add(ids(12));
-    const send = JSON.stringify({ method: 'm', input: 'x'.repeat(1_000_000) });
-    for (const id of ids(12)) await client.kv.put(`large/${id}/owner/sends/m/1`, send);
-    await expectUnknown('large', 'too large to read them all');
+  test('the totals of a service are unknown until it has been migrated, and no command shows it as empty', async () => {
+    await client.ownership.group('old').add(['a']);
+    await client.kv.put('old/a/owner/sends/m/1', '{}');
+    await expectUnknown('old', '0.6.0');
+    const commands = [
+      'state old a',
+      'waiting old a',
+      'sends old a',
+      'timers old a',
+      'dead old',
+      'retry old --all-cells',
+    ];
+    for (const command of commands)
+      expect(await kvctl(`service ${command}`)).toMatchObject({
+        code: 1,
+        stdout: '',
+        stderr: expect.stringContaining('0.6.0'),
+      });
+    await client.kv.put('old/.group/format', '{"lanes":64,"moving":{"keys":3,"total":10}}');
+    await expectUnknown('old', '3 of 10 keys have moved');
   });
 
-  test('they are unknown if too many cells have no owner, and a pipe gets the whole list', async () => {
+  test('they are exact if its sends are large, and a pipe gets the whole list of resources', async () => {
+    const send = JSON.stringify({ input: 'x'.repeat(1_000_000) });
+    for (const id of ids(12)) await client.kv.put(`${cellKeys('large', id).sends}stamp/m`, send);
+    expect((await json('ownership status large')).services).toMatchObject([{ waiting: 12 }]);
     await client.ownership.group('many').add(ids(300));
-    await client.kv.put('many/c0/owner/calls/m/1', '{}');
-    await expectUnknown('many', '44 cells have no owner');
     expect((await json('ownership owners many')).resources).toHaveLength(300);
     expect((await json('ownership owners many --limit=2')).resources).toHaveLength(2);
   });

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { op, prefixRange } from '../../../src/client/index.js';
 import { LANES, laneOf } from '../../../src/client/recipes/ownership/lanes.js';
 import { Layout } from '../../../src/client/recipes/ownership/layout.js';
+import { encodeFormat } from '../../../src/client/recipes/service/migration/format.js';
 import { PROBED_CELLS_MAX } from '../../../src/client/recipes/service/status/probe.js';
 import { healthOf, NO_CALLS } from '../../../src/client/recipes/service/status/report.js';
 import { inspectGroup } from '../../../src/client/recipes/service/status/status.js';
@@ -15,7 +16,7 @@ import { diagnoseRecipes } from '../../../src/client/recipes/status/findings.js'
 import { findRecipes } from '../../../src/client/recipes/status/search.js';
 import { otherTask } from '../../support/client-spies.js';
 import { cellKeys, cellOutsideLanesOf, cellsInLaneOf } from '../../support/service-keys.js';
-import { inScene, type Scene } from './recipe-scene.js';
+import { collect, inScene, type Scene } from './recipe-scene.js';
 
 const layout = new Layout('g');
 const ignore = (): void => {};
@@ -24,6 +25,10 @@ const serviceOf = ({ client, cluster, sleep }: Scene) =>
   client.ownership.group('g').service({
     methods: {
       work: (_, ms: number) => sleep(ms),
+      async spin({ timers }, rounds: number): Promise<void> {
+        await sleep(100);
+        if (rounds > 0) timers.set('spin', 0, this.spin, rounds - 1);
+      },
       decline() {
         throw new Error('no driver is free');
       },
@@ -51,8 +56,9 @@ async function blockedWorker({ client }: Scene, name: string, loads: Record<stri
   const { lease } = await client.lease.session(600);
   const id = BigInt.asUintN(64, lease).toString(16);
   const put = (key: string, value: object) => client.kv.put(key, JSON.stringify(value), { lease });
-  await put(layout.worker(id), { name, protocol: 2, prepares: true, service: ['work()'] });
+  await put(layout.worker(id), { name, protocol: 2, lanes: 64, prepares: true, service: ['work()'] });
   await put(layout.loads(id), { loads });
+  await client.kv.put(layout.format, encodeFormat());
   await client.ownership.group('g').add(Object.keys(loads));
   await Promise.all(Object.keys(loads).map((cell) => put(layout.assignment(id, cell), { token: 1 })));
 }
@@ -115,6 +121,30 @@ it('shows direct calls that wait, which the store does not know', () =>
     expect(cell).toMatchObject({ cell: 'a', health: 'stalled' });
     expect(cell?.waiting).toBeGreaterThan(8);
     await Promise.all(calls);
+  }));
+
+it('does not take a cell that always has a timer due, and runs each in time, for stalled', () =>
+  inScene(async (scene) => {
+    await using _ = await serviceOf(scene).serve();
+    await serviceOf(scene).at('a').spin(100);
+    await scene.sleep(8_000);
+    expect((await inspect(scene)).service?.cells).toMatchObject([{ cell: 'a', health: 'ok' }]);
+    await scene.sleep(8_000);
+    expect(await collect(serviceOf(scene).sends('a'))).toEqual([]);
+  }));
+
+it('shows a service whose keys are outside its lanes as unread, with the progress of its migration', () =>
+  inScene(async (scene) => {
+    const { kv, ownership } = scene.client;
+    await ownership.group('g').add(['a']);
+    expect((await inspect(scene)).service).toBeUndefined();
+    await kv.put('g/a/owner/sends/work/1', '{}');
+    expect((await inspect(scene)).service?.error).toContain('0.6.0');
+    await kv.put(layout.format, encodeFormat({ keys: 3, total: 10 }));
+    expect((await inspect(scene)).service?.error).toContain('3 of 10 keys');
+    expect(await findingsOf(scene)).toContain(
+      'NOTE recipes-unchecked: They cannot be read, because the service is being upgraded, and 3 of 10 keys have moved.',
+    );
   }));
 
 it('reports only the worst cells, counts all, and ends the report with the worker', () =>

@@ -11,6 +11,7 @@ import { Failures } from './failures.js';
 import { Handovers } from './handovers.js';
 import { Hedges } from './hedges.js';
 import { type Clock, Homes } from './homes.js';
+import { isLane } from './lanes.js';
 import type { AnyGroupKey, Layout } from './layout.js';
 import {
   decodeHome,
@@ -21,6 +22,7 @@ import {
   decodeWorker,
   type Home,
   type Phase,
+  type Traits,
   type WorkerRecord,
 } from './records.js';
 import { Weights } from './weights.js';
@@ -29,6 +31,12 @@ import { Weights } from './weights.js';
 const REPORTS_GATHERED_MS = 500;
 /** How long a resource stays where a worker is making room for it. */
 const PINNED_MS = 30_000;
+
+/** The other resources in the group of a service are cells that a worker is about to remove. They must not make lanes move. */
+const LANE_WEIGHT_TIMES = 100_000;
+
+const weighed = (resource: string, traits: Traits): Traits =>
+  isLane(resource) ? { ...traits, weight: traits.weight * LANE_WEIGHT_TIMES } : traits;
 
 const INTAKES: Readonly<Record<Phase, Intake>> = {
   active: 'all',
@@ -113,7 +121,7 @@ export class Planner {
         this.#offerAll(key.name);
         break;
       case 'resource':
-        this.#weights.setResource(key.resource, kv && decodeTraits(kv.value));
+        this.#weights.setResource(key.resource, kv && weighed(key.resource, decodeTraits(kv.value)));
         if (kv === undefined) this.#failures.forget(key.resource);
         this.#homes.recheck(key.resource);
         break;

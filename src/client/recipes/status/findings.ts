@@ -104,7 +104,10 @@ function* checkService(name: string, service: ServiceStatus): Generator<RecipeFi
       check: 'recipes-unchecked',
       severity: 'NOTE',
       summary: `The waiting calls of the service ${name} were not checked.`,
-      cause: 'Reading them took too long or failed.',
+      cause:
+        service.migration === undefined
+          ? 'Reading them took too long or failed.'
+          : `They cannot be read, because ${service.migration}.`,
       action: 'Run kvctl ownership status.',
     };
 }

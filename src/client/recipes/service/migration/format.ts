@@ -30,9 +30,11 @@ export function decodeFormat(value: Uint8Array | undefined): Format {
 export const describeProgress = ({ keys, total }: MigrationProgress): string =>
   total === 0 ? 'the keys are being counted' : `${keys} of ${total} keys have moved`;
 
-/** Why a status cannot count what waits in a group with this format. `hasOldWorkers` says whether workers of 0.6.0 serve it. */
-export function gapOfFormat(format: Format, hasOldWorkers: boolean): string | undefined {
+/** Why a status cannot count what waits in a group with this format. `isOld` says whether it has workers or keys of 0.6.0. */
+export function gapOfFormat(format: Format, isOld: boolean): string | undefined {
   if (format.state === 'moving') return `the service is being upgraded, and ${describeProgress(format.progress)}`;
   if (format.state === 'unknown') return 'a later release has upgraded the service';
-  return format.state === 'missing' && hasOldWorkers ? 'the service still runs on 0.6.0 or earlier' : undefined;
+  return format.state === 'missing' && isOld
+    ? 'the service still has the keys or workers of 0.6.0 or earlier'
+    : undefined;
 }

@@ -10,6 +10,7 @@ import { decodeWorker } from '../../ownership/records.js';
 import { type GroupStatus, readStatus } from '../../ownership/status.js';
 import { ageMsOf, folder, oneKey, type Reader, readNamed } from '../../shared/reader.js';
 import { decodeFormat, gapOfFormat } from '../migration/format.js';
+import { hasOldCell } from './old-cells.js';
 import { probe } from './probe.js';
 import {
   addFigures,
@@ -41,6 +42,8 @@ export interface ServiceStatus {
   readonly total: CallFigures;
   /** Why waiting calls could not be read from the store. The workers' reports are still included. */
   readonly error: string | undefined;
+  /** Set, like `error`, while keys of the service are outside its lanes. It has the progress, and no stored text. */
+  readonly migration: string | undefined;
 }
 
 export interface InspectedGroup extends GroupStatus {
@@ -98,16 +101,19 @@ export async function inspectGroup(reader: Reader, layout: Layout, agesMax?: num
     format: oneKey(layout.format),
   });
   const workers = pages.workers.kvs.map(({ value }) => decodeWorker(value));
-  const isServed = workers.some(({ service }) => service !== undefined);
-  const isService = isServed || pages.format.kvs.length > 0;
+  const format = decodeFormat(pages.format.kvs[0]?.value);
+  const isService = format.state !== 'missing' || workers.some(({ service }) => service !== undefined);
   if (workers.length > 0 && !isService) return { ...group, service: undefined };
+  // A worker of this release stores the format before it joins.
+  const isOld = format.state === 'missing' && (workers.length > 0 || (await hasOldCell(reader, layout)));
+  const migration = gapOfFormat(format, isOld);
 
   const reports = pages.reports.kvs.map(({ value }) => decodeReport(value));
   const figures = reportedCells(reports);
   const rest = reports.map((report) => report.rest).reduce(addFigures, NO_CALLS);
   const reportedWaiting = [...figures.values()].reduce(addFigures, rest).waiting;
-  const { cells: probed, waiting, deadLetters, error: unread } = await probe(reader, layout, agesMax);
-  const error = gapOfFormat(decodeFormat(pages.format.kvs[0]?.value), isServed) ?? unread;
+  const { cells: probed, waiting, deadLetters, error: probeError } = await probe(reader, layout, agesMax);
+  const error = migration ?? probeError;
   for (const one of probed) figures.set(one.cell, withProbed(figures.get(one.cell) ?? NO_CALLS, one));
   if (!isService && figures.size === 0 && error === undefined) return { ...group, service: undefined };
 
@@ -125,5 +131,8 @@ export async function inspectGroup(reader: Reader, layout: Layout, agesMax?: num
     waiting: Math.max(named.waiting, reportedWaiting, waiting),
     deadLetters: Math.max(named.deadLetters, deadLetters),
   };
-  return { ...(await withoutNew(reader, layout, group)), service: { cells: cells.sort(worstFirst), total, error } };
+  return {
+    ...(await withoutNew(reader, layout, group)),
+    service: { cells: cells.sort(worstFirst), total, error, migration },
+  };
 }
