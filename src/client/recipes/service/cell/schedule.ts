@@ -158,9 +158,12 @@ export class Schedule {
     });
   }
 
-  /** Whether any that has been found due is left after a commit that rewrites or deletes the keys for which `isChanged`. */
-  hasDueBeside(isChanged: (name: string) => boolean): boolean {
-    return this.#due.values().some(({ name }) => !isChanged(name));
+  /** The earliest time of those that have been found due, and are left after a commit that changes the keys for which `isChanged`. */
+  dueMsBeside(isChanged: (name: string) => boolean): number | undefined {
+    let earliestMs: number | undefined;
+    for (const { name, dueMs } of this.#due)
+      if ((earliestMs === undefined || dueMs < earliestMs) && !isChanged(name)) earliestMs = dueMs;
+    return earliestMs;
   }
 
   /** Takes a due one out of the line until `wallMs`. Only this owner knows of that. */

@@ -12,6 +12,8 @@ import type { CellKeys } from '../stored/keys.js';
 import { decodeSend } from '../stored/sends.js';
 
 const NEVER = Number.POSITIVE_INFINITY;
+/** A cell may always have a timer that is due. Its wake-up follows at this distance, because the status takes an old one for a stall. */
+const LAG_MS_MAX = 1_000;
 
 export interface WakeUpSituation {
   readonly keys: CellKeys;
@@ -53,15 +55,16 @@ export function moveWakeUp(commit: OuterAttempt, situation: WakeUpSituation): Wa
   const { keys, contents, arrived, isUnsure, wallMs } = situation;
   const { schedule, wake } = contents;
   const { changes, left, earliestMs } = effectOf(commit, contents);
+  const storedMs = wake === undefined ? NEVER : Number(utf8(wake.value)) || 0;
+  const dueMs = arrived.size === 0 ? undefined : schedule.dueMsBeside((name) => commit.writes.latest.has(name));
   // This may be the time of a timer that the commit replaces. The wake-up then comes early, and is moved again.
-  const nextMs = left === 0 ? NEVER : Math.min(earliestMs, schedule.nextMs ?? NEVER);
-  const isBehind = (): boolean =>
-    nextMs <= wallMs || schedule.hasSetAside || schedule.hasDueBeside((name) => commit.writes.latest.has(name));
-  const isSettled = left === 0 ? changes > 0 || arrived.size > 0 : arrived.size > 0 && !isBehind();
+  const nextMs = left === 0 ? NEVER : Math.min(earliestMs, schedule.nextMs ?? NEVER, dueMs ?? NEVER);
+  const hasCaughtUp = nextMs > wallMs && dueMs === undefined;
+  const mayMove = arrived.size > 0 && !schedule.hasSetAside && (hasCaughtUp || nextMs - storedMs >= LAG_MS_MAX);
+  const isSettled = left === 0 ? changes > 0 || arrived.size > 0 : mayMove;
   if (changes === 0 && !isSettled) return NO_CHANGE;
 
   const wakeName = nameOfText(keys.wake);
-  const storedMs = wake === undefined ? NEVER : Number(utf8(wake.value)) || 0;
   const wantedMs = isSettled ? nextMs : Math.min(storedMs, earliestMs);
   commit.reads.set(wakeName, wake);
   if (!isSettled && !isUnsure && wantedMs === storedMs) return { isScheduling: true, ended: [] };
