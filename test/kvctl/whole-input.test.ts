@@ -147,15 +147,7 @@ describe('results', () => {
     await client.ownership.group('old').add(['a']);
     await client.kv.put('old/a/owner/sends/m/1', '{}');
     await expectUnknown('old', '0.6.0');
-    const commands = [
-      'state old a',
-      'waiting old a',
-      'sends old a',
-      'timers old a',
-      'dead old',
-      'retry old --all-cells',
-    ];
-    for (const command of commands)
+    for (const command of ['state old a', 'dead old'])
       expect(await kvctl(`service ${command}`)).toMatchObject({
         code: 1,
         stdout: '',

@@ -18,6 +18,6 @@ export async function openService(target: Target): Promise<ServiceAccess> {
     layout: new Layout(name),
   };
   const upgrade = new UpgradeGate(access);
-  await upgrade.pass({});
+  await upgrade.pass({ timeoutMs: context.global.commandTimeout });
   return { ...access, upgrade };
 }

@@ -142,9 +142,10 @@ async function* waitingIn(
     ['timer', keys.timers],
   ] as const)
     for await (const kv of store.scan(prefix, { revision })) {
-      const { dueMs, order = 0 } = decodeSend(kind, kv.value);
+      const { method = '', dueMs, order = 0 } = decodeSend(kind, kv.value);
       if (dueMs !== undefined && dueMs > nowMs) continue;
-      yield { kind, name: textAfter(prefix, kv.key), kv: withoutValue(kv), place: [kv.modRevision, order], dueMs };
+      const name = (kind === 'timer' ? `${method}/` : '') + textAfter(prefix, kv.key);
+      yield { kind, name, kv: withoutValue(kv), place: [kv.modRevision, order], dueMs };
     }
 }
 
