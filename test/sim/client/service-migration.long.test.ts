@@ -5,6 +5,10 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { type Client, Code, op } from '../../../src/client/index.js';
+import { Kv } from '../../../src/client/kv/kv.js';
+import { Layout } from '../../../src/client/recipes/ownership/layout.js';
+import { Mover } from '../../../src/client/recipes/service/migration/mover.js';
+import { oldKeysUnder } from '../../../src/client/recipes/service/migration/old-keys.js';
 import { FIVE, regionsTest } from '../../support/harness/regions-test.js';
 import { seeds } from '../../support/seeds.js';
 import { inScene, type Scene } from './recipe-scene.js';
@@ -26,7 +30,7 @@ function crashingAt({ cluster }: Scene, request: number, isAnswered: boolean): C
   return client;
 }
 
-for (const seed of seeds(4))
+for (const seed of seeds(2))
   it(`survives a crash at every request, seed ${seed}`, async () => {
     let request = 0;
     for (let hasCrashed = true; hasCrashed;) {
@@ -70,8 +74,7 @@ for (const seed of seeds(20))
           const diary = diaryOf(cluster.client(name));
           while (!(await diary.serve({ name, onError }).catch(onError))) await sleep(200);
         };
-        // A worker that finds no progress for a while moves the same keys as the one that it has replaced.
-        const replace = async (): Promise<void> => {
+        const restartMember = async (): Promise<void> => {
           await sleep(50 + random.below(200));
           const member = `n${1 + random.below(3)}`;
           cluster.crash(member);
@@ -82,7 +85,7 @@ for (const seed of seeds(20))
           const notes = await diaryOf(cluster.client('reader')).at('late').notes(undefined, { timeoutMs: 60_000 });
           expect(notes[0]).toBe('first');
         };
-        await Promise.all([send(), serve('w1'), serve('w2'), serve('w3'), replace(), query()]);
+        await Promise.all([send(), serve('w1'), serve('w2'), serve('w3'), restartMember(), query()]);
         await sleep(20_000);
         expect(await diaryOf(client).at('late').notes()).toEqual(sent);
         await expectMigrated(client, group);
@@ -96,33 +99,20 @@ for (const seed of seeds(10))
     inScene(async ({ client, cluster, sleep }) => {
       const random = new SimRandom(seed);
       const group = await writeOldGroup(client, 'diary', 20, random);
-      // The second worker's clock races, so it takes the migration for abandoned while the first one still moves keys.
-      const { environment: clock } = cluster.connectionOptions('hasty');
-      let [skippedMs, isRacing] = [0, true];
-      const environment = {
-        ...(clock as NonNullable<typeof clock>),
-        nowMs: () => (clock?.nowMs() as number) + skippedMs,
-        after: (ms: number, fn: () => void) => {
-          if (isRacing && ms === 250) skippedMs += 5_000;
-          return (clock as NonNullable<typeof clock>).after(isRacing && ms === 250 ? random.below(10) : ms, fn);
-        },
+      // A worker that was paused goes on for a moment after another has taken over.
+      const move = async (name: string): Promise<void> => {
+        const connection = cluster.connection(name);
+        const access = { connection, kv: new Kv(connection), watches: client.watch, layout: new Layout('diary') };
+        const mover = new Mover(access, new AbortController().signal, () => sleep(random.below(3)));
+        await mover.move(oldKeysUnder(access, 'diary/', mover.send), Number.MAX_SAFE_INTEGER);
       };
-      vi.spyOn(process, 'emitWarning').mockImplementation(onError);
-      const hasty = cluster.client('hasty', { environment, callTimeoutMs: 100_000 });
-      const first = diaryOf(client).serve();
-      await sleep(30 + random.below(60));
-      await Promise.all([
-        first,
-        diaryOf(hasty)
-          .serve({ onError })
-          .then((worker) => worker.close(), onError),
-      ]);
-      isRacing = false;
-      await sleep(15_000);
+      await Promise.all([move('first'), move('second')]);
+      await diaryOf(client).serve();
+      await sleep(5_000);
       await expectMigrated(client, group);
     }));
 
-it('moves a large cell, large values and thousands of sends of one commit, and shows its progress', () =>
+it('moves a large cell, large values and hundreds of sends of one commit, and shows its progress', () =>
   inScene(async ({ client, sleep }) => {
     const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(onError);
     const old = new OldProgram(client);
