@@ -1,6 +1,6 @@
 // The keys of an ownership group. records.ts describes their values.
 //   NAME/.group/workers/LEASE             a worker's settings and state, under its lease
-//   NAME/.group/workers/fence             no worker: it keeps those of earlier releases away from a service
+//   NAME/.group/workers/fence             no worker: it keeps those of 0.6.0 away from a service
 //   NAME/.group/resources/RESOURCE        a resource's weight and preferred zone
 //   NAME/.group/assigned/LEASE/RESOURCE   tells a worker to acquire a resource, under the worker's lease; the worker
 //                                         writes its token, its handler's failure and whether it has prepared into the

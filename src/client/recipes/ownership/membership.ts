@@ -145,7 +145,7 @@ export class Membership {
     return encodeWorker(this.#settings, this.#isDraining ? 'draining' : (this.#health.phase ?? healthy));
   }
 
-  /** A worker of an earlier release would take a lane for a cell, so the workers of a service ignore it. */
+  /** A worker of 0.6.0 would take a lane for a cell, so the workers of a service ignore it. */
   #isPeer({ lease, value }: KeyValue): boolean {
     return lease !== 0n && (this.#settings.service === undefined || servesLanes(value));
   }
