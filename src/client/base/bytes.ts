@@ -16,6 +16,9 @@ const NOT_ASCII = /[^\0-\x7f]/;
 /** The `nameOf` a key that is given as well-formed text. */
 export const nameOfText = (key: string): string => (NOT_ASCII.test(key) ? Buffer.from(key).toString('latin1') : key);
 
+/** Like `startsWith`, which takes four times as long for the prefixes of keys. */
+export const hasPrefix = (name: string, prefix: string): boolean => name.lastIndexOf(prefix, 0) === 0;
+
 /** The key that has this `nameOf`. */
 export const keyOfName = (name: string): Buffer => Buffer.from(name, 'latin1');
 

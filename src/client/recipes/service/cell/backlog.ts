@@ -30,7 +30,7 @@ export class Backlog {
   /** Undefined while the cell is not loaded. */
   contents: Contents | undefined;
   /** While it is set, it collects the `nameOf` each key of the cell that changes. */
-  changed: Set<string> | undefined;
+  changed: string[] | undefined;
   readonly #lane: LaneAccess;
   readonly #environment: ClientEnvironment;
   /** Set during a load, with the changes that have arrived since it began. */
@@ -62,7 +62,7 @@ export class Backlog {
   }
 
   onCall({ name, entry }: Change): void {
-    this.changed?.add(name);
+    this.changed?.push(name);
     const known = this.calls.stored(name);
     if (known !== undefined) this.removeCall(known);
     if (entry === undefined) return;
@@ -72,12 +72,12 @@ export class Backlog {
   }
 
   onSend(change: Change): void {
-    this.changed?.add(change.name);
+    this.changed?.push(change.name);
     this.#end(this.sends.apply(change));
   }
 
   onContents(change: Change): void {
-    this.changed?.add(change.name);
+    this.changed?.push(change.name);
     this.#loading?.meanwhile.push(change);
     this.#end(this.contents?.apply(change));
   }

@@ -108,7 +108,7 @@ export class CellCommits {
       stalledMs: backlog.stalls.requestTimeoutMs(beganMs),
       needsStoredError: (call) => this.#isInDoubt(call),
     });
-    backlog.changed = new Set();
+    backlog.changed = [];
     try {
       const outcome = await batch.commit();
       backlog.calls.onCommit(this.#environment.nowMs() - beganMs);
@@ -211,7 +211,7 @@ export class CellCommits {
     const followed = [keys.loaded, keys.calls, keys.sends].map(nameOfText);
     const own = differences.filter(({ name }) => followed.some((prefix) => name.startsWith(prefix)));
     const hasArrived = ({ name, revision }: Difference): boolean =>
-      revision > 0 ? lane.watch.revision >= revision : changed?.has(name) === true;
+      revision > 0 ? lane.watch.revision >= revision : changed?.includes(name) === true;
     return await lane.watch.briefly(() => own.every(hasArrived));
   }
 

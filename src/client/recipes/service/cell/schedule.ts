@@ -2,7 +2,7 @@
 
 import { DeadlineHeap, type HeapItem } from '../../../../deadline-heap.js';
 import { invariant } from '../../../../errors.js';
-import { nameOfText, textOfName } from '../../../base/bytes.js';
+import { hasPrefix, nameOfText, textOfName } from '../../../base/bytes.js';
 import { type Change, type Entry, heapBytesOf, storedBytesOf } from '../stored/entry.js';
 import { type CellKeys, splitName } from '../stored/keys.js';
 import { decodeSend } from '../stored/sends.js';
@@ -79,7 +79,7 @@ export class Schedule {
   }
 
   covers(name: string): boolean {
-    return name.startsWith(this.timers) || name.startsWith(this.retries);
+    return hasPrefix(name, this.timers) || hasPrefix(name, this.retries);
   }
 
   get(name: string): Entry | undefined {
@@ -89,7 +89,7 @@ export class Schedule {
   /** Returns the call that the change has ended or replaced. The schedule must cover the key. */
   apply({ name, entry }: Change): Call | undefined {
     const old = this.#all.get(name);
-    const isTimer = name.startsWith(this.timers);
+    const isTimer = hasPrefix(name, this.timers);
     if (old !== undefined) this.#remove(old);
     if (entry !== undefined) {
       // A malformed one is due at once, and so becomes a dead letter.
@@ -143,7 +143,7 @@ export class Schedule {
   }
 
   #callOf({ name, entry, dueMs }: Scheduled, atMs: number): Call {
-    const kind = name.startsWith(this.timers) ? 'timer' : 'retry';
+    const kind = hasPrefix(name, this.timers) ? 'timer' : 'retry';
     const record = decodeSend(kind === 'timer' ? kind : 'send', entry.value);
     const rest = textOfName(name.slice((kind === 'timer' ? this.timers : this.retries).length));
     const [method, id] = kind === 'timer' ? [record.method ?? '', rest] : splitName(rest);

@@ -3,7 +3,7 @@
 import { type CompareInit, SpaceReserve, type TxnResponse } from '../../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../../errors/service.js';
 import { clientErrors } from '../../../../errors.js';
-import { nameOfText, textOfName } from '../../../base/bytes.js';
+import { hasPrefix, nameOfText, textOfName } from '../../../base/bytes.js';
 import { wallMs } from '../../../base/environment.js';
 import { WRITES_PER_TXN_MAX } from '../../../base/limits.js';
 import { isTransient } from '../../../base/timing.js';
@@ -142,7 +142,7 @@ export class Batch implements RunningCell {
     const [watched, loaded] = [nameOfText(keys.lane.owner), nameOfText(keys.loaded)];
     for (const [name, { value }] of this.writes.latest) {
       const existed = (this.reads.get(name) ?? this.schedule.get(name)) !== undefined;
-      if (value === undefined ? existed && name.startsWith(watched) : name.startsWith(loaded)) return true;
+      if (value === undefined ? existed && hasPrefix(name, watched) : hasPrefix(name, loaded)) return true;
     }
     return false;
   }

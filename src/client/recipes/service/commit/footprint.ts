@@ -1,7 +1,7 @@
 // What the transaction of a batch uses, which decides with which others it may share a request.
 
 import type { RequestOpInit } from '../../../../../proto/gen/rpc.js';
-import { nameOf, nameOfText } from '../../../base/bytes.js';
+import { hasPrefix, nameOf, nameOfText } from '../../../base/bytes.js';
 import type { Connection } from '../../../connection/connection.js';
 import { isAbsoluteKey } from '../../../connection/guard.js';
 import type { OuterAttempt } from '../../../stm/internals.js';
@@ -52,9 +52,9 @@ export class Footprint {
   }
 
   #add(name: string, isWrite: boolean): void {
-    if (name.startsWith(this.#loaded)) return;
+    if (hasPrefix(name, this.#loaded)) return;
     KEY_OF_LANE.lastIndex = this.#group.length;
-    const [, lane, cell] = (name.startsWith(this.#group) && KEY_OF_LANE.exec(name)) || [];
+    const [, lane, cell] = (hasPrefix(name, this.#group) && KEY_OF_LANE.exec(name)) || [];
     if (lane === undefined) return this.#addOther(this.#namespace + name, isWrite);
     if (lane !== this.#lane) this.otherLanes.add(lane);
     if (cell !== undefined) this.#use(`${cell}/`, isWrite);

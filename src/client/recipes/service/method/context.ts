@@ -56,7 +56,7 @@ function collectionsOf(
   return into;
 }
 
-/** What a method gets. */
+/** What a method gets, apart from its `signal`. */
 export function contextOf(cell: RunningCell, run: Run): object {
   const { lane, memory, misplaced } = cell;
   const { tx } = run;
@@ -66,9 +66,6 @@ export function contextOf(cell: RunningCell, run: Run): object {
     token: lane.resource.token,
     now: run.now,
     tx,
-    get signal(): AbortSignal {
-      return run.signal;
-    },
     send,
     timers,
     peek: (other: string) => internalsOf(tx).misuse.asRead(asLibraryRead(() => peek(cell, run, other))),

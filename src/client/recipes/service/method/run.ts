@@ -4,7 +4,6 @@ import { serviceErrors } from '../../../../errors/service.js';
 import { unlessAborted, whenAborted } from '../../../base/cancellation.js';
 import { type CallMetadata, type ClientEnvironment, wallMs } from '../../../base/environment.js';
 import { isTransient } from '../../../base/timing.js';
-import type { CallOptions } from '../../../connection/options.js';
 import { internalsOf, type OuterAttempt } from '../../../stm/internals.js';
 import { StmAttempt } from '../../../stm/stm.js';
 import type { StmPart } from '../../../stm/write-set.js';
@@ -40,12 +39,22 @@ export interface Success {
   readonly parts: readonly StmPart[];
 }
 
-/** The options of a run's requests. Creating a signal is slow, and most runs need none. */
-const lazyOptions = (run: Run): CallOptions => ({
-  get signal(): AbortSignal {
-    return run.signal;
+const RUN = Symbol('run');
+
+/** Shared by all objects. A getter in an object literal would be created anew each time, and keep its run from dying young. */
+const LAZY_SIGNAL: PropertyDescriptor = {
+  get(this: { readonly [RUN]: Run }): AbortSignal {
+    return this[RUN].signal;
   },
-});
+  enumerable: true,
+  configurable: true,
+};
+
+/** Gives `target` the `signal` of the run, which is created only if it is used. Most runs need none. */
+function withSignalOf<T extends object>(run: Run, target: T): T & { readonly signal: AbortSignal } {
+  (target as { [RUN]?: Run })[RUN] = run;
+  return Object.defineProperty(target, 'signal', LAZY_SIGNAL) as T & { readonly signal: AbortSignal };
+}
 
 export class Run {
   readonly call: Call;
@@ -79,7 +88,7 @@ export class Run {
     this.now = Math.max(wallMs(this.#environment), call.dueMs ?? 0);
     this.use = new StateUse(cell.size);
     this.addedTimers = cell.addedTimers;
-    this.tx = new StmAttempt(kv, lazyOptions(this), [], cell);
+    this.tx = new StmAttempt(kv, withSignalOf(this, {}), [], cell);
   }
 
   /** Aborts if the lane is lost, or the method times out. */
@@ -157,7 +166,7 @@ export class Run {
   async #act(method: (context: object) => unknown): Promise<Success> {
     const { laterWrites } = this.call;
     const attempt = internalsOf(this.tx);
-    const context = contextOf(this.#cell, this);
+    const context = withSignalOf(this, contextOf(this.#cell, this));
     const value = await attempt.act(this.#cell.lane.serving.connection, () =>
       withoutDirectWrites('method', laterWrites.nextRun(), () => method(context)),
     );

@@ -1,6 +1,6 @@
 // The committed state of one cell, as of one revision.
 
-import { nameOfText } from '../../../base/bytes.js';
+import { hasPrefix, nameOfText } from '../../../base/bytes.js';
 import { type Change, type Entry, heapBytesOf, storedBytesOf } from '../stored/entry.js';
 import type { CellKeys } from '../stored/keys.js';
 
@@ -61,7 +61,7 @@ export class Memory {
   /** Returns the memory with the change. That is this one, unless it must stay unchanged. */
   with(change: Change): Memory {
     const { name, entry, revision } = change;
-    if (!name.startsWith(this.#state)) return this;
+    if (!hasPrefix(name, this.#state)) return this;
     if (this.#readers > 0) return this.#fork().with(change);
     this.revision = Math.max(this.revision, revision);
     const prefix = name.slice(0, name.indexOf('/', this.#state.length) + 1);

@@ -2,7 +2,7 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { CompareInit } from '../../../../../proto/gen/rpc.js';
-import { nameOfText, textOfName } from '../../../base/bytes.js';
+import { hasPrefix, nameOfText, textOfName } from '../../../base/bytes.js';
 import { whenAborted } from '../../../base/cancellation.js';
 import { wallMs } from '../../../base/environment.js';
 import { persistently } from '../../../base/timing.js';
@@ -140,8 +140,8 @@ export class Lane implements LaneAccess {
   #apply(change: Change): void {
     const { name, entry } = change;
     const { calls, sends, cells, due } = this.#names;
-    if (name.startsWith(due)) return this.#wakeUps.apply(change);
-    const prefix = [cells, sends, calls].find((one) => name.startsWith(one));
+    if (hasPrefix(name, due)) return this.#wakeUps.apply(change);
+    const prefix = [cells, sends, calls].find((one) => hasPrefix(name, one));
     if (prefix === undefined) return;
     let cell = this.#cells.get(this.#nameAt(name, prefix.length) ?? '');
     if (cell === undefined && entry !== undefined && prefix !== cells) {
