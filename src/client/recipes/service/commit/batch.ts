@@ -18,6 +18,7 @@ import type { Backlog } from '../cell/backlog.js';
 import type { Answer, Call } from '../cell/call.js';
 import type { Contents } from '../cell/contents.js';
 import type { Schedule } from '../cell/schedule.js';
+import { contextOf } from '../method/context.js';
 import type { Misplaced } from '../method/misplaced.js';
 import { Run, type RunningCell, type Success } from '../method/run.js';
 import type { Size } from '../method/state-use.js';
@@ -269,7 +270,7 @@ export class Batch implements RunningCell {
     try {
       const success = await traceRun(serving, { cell, call, stored: request, notAnError: POSTPONED }, async (trace) => {
         run.trace = trace;
-        return this.#admit(run, await run.perform((context) => method(context, request.input)));
+        return this.#admit(run, await run.perform(contextOf(this, run), (context) => method(context, request.input)));
       }).finally(() => endRun(environment.nowMs()));
       return { result: success.result };
     } catch (error) {

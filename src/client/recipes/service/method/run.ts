@@ -1,5 +1,6 @@
 // One run of a method: its attempt, its timeout, and its waits for the store.
 
+import { types } from 'node:util';
 import { serviceErrors } from '../../../../errors/service.js';
 import { unlessAborted, whenAborted } from '../../../base/cancellation.js';
 import { type CallMetadata, type ClientEnvironment, wallMs } from '../../../base/environment.js';
@@ -13,7 +14,6 @@ import type { Memory } from '../reads/memory.js';
 import type { CellKeys } from '../stored/keys.js';
 import { encodeValue } from '../stored/results.js';
 import type { LaneAccess } from '../worker/serving.js';
-import { contextOf } from './context.js';
 import { type Misplaced, NONE_MISPLACED } from './misplaced.js';
 import { withoutDirectWrites } from './scope.js';
 import { type Size, StateUse } from './state-use.js';
@@ -100,12 +100,12 @@ export class Run {
 
   /** Settles like `read`, and notes whether it has met an outage. */
   async awaitStore<T>(read: T | Promise<T>): Promise<T> {
-    if (!(read instanceof Promise)) return read;
+    if (!types.isPromise(read)) return read;
     const beganMs = this.#environment.nowMs();
     this.#reads ??= new Map();
     this.#reads.set(read, beganMs);
     try {
-      return await unlessAborted(read, this.signal);
+      return await unlessAborted(read as Promise<T>, this.signal);
     } catch (error) {
       if (this.#stop === undefined && isTransient(error)) this.outage = error;
       throw error;
@@ -124,7 +124,7 @@ export class Run {
   }
 
   /** Calls the method, and prepares what it has included. Rejects as soon as the lane is lost or the call's time is up. */
-  perform(method: (context: object) => unknown): Promise<Success> {
+  perform(context: object, method: (context: object) => unknown): Promise<Success> {
     const { serving, watch } = this.#cell.lane;
     return new Promise((resolve, reject) => {
       const stop = (reason: unknown): void => {
@@ -140,7 +140,7 @@ export class Run {
         timer.cancel();
         stopListening();
       };
-      this.#act(method).then(
+      this.#act(withSignalOf(this, context), method).then(
         (success) => {
           end();
           resolve(success);
@@ -163,10 +163,9 @@ export class Run {
     return error;
   }
 
-  async #act(method: (context: object) => unknown): Promise<Success> {
+  async #act(context: object, method: (context: object) => unknown): Promise<Success> {
     const { laterWrites } = this.call;
     const attempt = internalsOf(this.tx);
-    const context = withSignalOf(this, contextOf(this.#cell, this));
     const value = await attempt.act(this.#cell.lane.serving.connection, () =>
       withoutDirectWrites('method', laterWrites.nextRun(), () => method(context)),
     );

@@ -8,10 +8,11 @@ import { Serial } from '../../../base/serial.js';
 import { isTransient } from '../../../base/timing.js';
 import { PAGE_KEYS_DEFAULT, readPages } from '../../../kv/paged-range.js';
 import { op } from '../../../kv/txn.js';
+import type { GroupAccess } from '../../ownership/context.js';
 import type { OwnedResource } from '../../ownership/owned.js';
 import { type Change, changeOf } from '../stored/entry.js';
 import type { LaneKeys } from '../stored/keys.js';
-import type { Serving } from './serving.js';
+import type { LaneReads } from '../stored/lane-batcher.js';
 
 /** A range with more keys takes requests of its own. */
 const SHARED_READ_KEYS = 128;
@@ -24,6 +25,8 @@ export interface Page {
   readonly more: boolean;
   readonly revision: number;
 }
+
+type Serving = GroupAccess & { readonly reads: LaneReads };
 
 interface Waiter {
   readonly isOver: () => boolean;

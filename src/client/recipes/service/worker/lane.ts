@@ -26,11 +26,11 @@ const CHANGED_CELLS_MAX = 2 * PLACES_MAX;
 type Tenure = Pick<LaneAccess, 'began' | 'unsureCells'>;
 
 /** Serves a lane until its ownership ends. It rejects if its watch or an assertion fails, and the lane is then acquired anew. */
-export async function serveLane(serving: Serving, resource: OwnedResource): Promise<void> {
+export async function serveLane(serving: Serving, lanes: Map<string, Lane>, resource: OwnedResource): Promise<void> {
   const { environment } = serving.connection;
   const tenure = { began: { atMs: environment.nowMs(), wallMs: wallMs(environment) }, unsureCells: new Set<string>() };
   while (!resource.signal.aborted) {
-    const reason = await new Lane(serving, resource, tenure).run();
+    const reason = await new Lane(serving, resource, tenure).run(lanes);
     const isOnlyCompacted = reason instanceof WatchCompactedError && !(reason instanceof WatchRestoredError);
     if (resource.signal.aborted || serving.connection.closed) return;
     if (!isOnlyCompacted) throw reason;
@@ -101,13 +101,13 @@ export class Lane implements LaneAccess {
     this.#wakeUps.run().catch((error: unknown) => watch.fail(error));
   }
 
-  /** Resolves to the reason of its end, once no commit is in flight any more. */
-  async run(): Promise<unknown> {
+  /** It is in `lanes` while it serves. Resolves to the reason of its end, once no commit is in flight any more. */
+  async run(lanes: Map<string, Lane>): Promise<unknown> {
     const { serving, watch, keys } = this;
-    serving.lanes.set(keys.lane, this);
+    lanes.set(keys.lane, this);
     this.ready.catch((error: unknown) => watch.fail(error));
     if (!watch.signal.aborted) await new Promise<void>((resolve) => whenAborted(watch.signal, resolve));
-    if (serving.lanes.get(keys.lane) === this) serving.lanes.delete(keys.lane);
+    if (lanes.get(keys.lane) === this) lanes.delete(keys.lane);
     await Promise.all(Array.from(this.#cells.values(), (cell) => cell.close()));
     serving.budget.stopIfEmpty();
     return watch.signal.reason;

@@ -1,5 +1,6 @@
 // Starts a worker of a service.
 
+import { types } from 'node:util';
 import { Code, type RpcError } from '../../../../errors.js';
 import { atLeast, callback, checkOptions } from '../../../base/arguments.js';
 import { callSafely, reporterOf } from '../../../base/callbacks.js';
@@ -57,22 +58,26 @@ function* waitingIn(lanes: ReadonlyMap<string, Lane>): Generator<Waiting> {
 function recentState({ copies }: SharedGroup, lane: Lane | undefined, keys: CellKeys): Memory | Promise<Memory> {
   if (lane?.isReady !== true) return copies.recent(keys);
   const memory = lane.cell(keys.cell).recent();
-  if (!(memory instanceof Promise)) return memory;
+  if (!types.isPromise(memory)) return memory;
   return memory.catch((error: unknown) => {
     if (!lane.watch.signal.aborted) throw error;
     return copies.recent(keys);
   });
 }
 
-function servingOf(group: SharedGroup, definition: Definition, name: string, options: ServeOptions): Serving {
+function servingOf(
+  group: SharedGroup,
+  definition: Definition,
+  lanes: ReadonlyMap<string, Lane>,
+  name: string,
+  options: ServeOptions,
+): Serving {
   const { timeoutMs = METHOD_TIMEOUT_MS_DEFAULT, memoryBytes = MEMORY_BYTES_DEFAULT, onCall, onError } = options;
   const report = reporterOf(`the service worker ${JSON.stringify(name)}`, onError);
-  const lanes = new Map<string, Lane>();
   let order = 0;
   return {
     ...group,
     ...definition,
-    lanes,
     budget: new Budget(group.connection.environment, memoryBytes),
     commits: new SharedCommits(group),
     places: new PlaceChecks(definition, group.queries.probe),
@@ -100,7 +105,9 @@ export async function serve(group: SharedGroup, definition: Definition, options:
     onCall: _onCall,
     ...join
   } = options;
-  const serving = servingOf(group, definition, name, options);
+  /** The lanes that the worker owns, by their IDs. */
+  const lanes = new Map<string, Lane>();
+  const serving = servingOf(group, definition, lanes, name, options);
   const names = namesOf(definition);
   await refuseOtherService(group, names);
   await prepareGroup(group, closed);
@@ -116,7 +123,7 @@ export async function serve(group: SharedGroup, definition: Definition, options:
     });
   };
   const run = (resource: OwnedResource): Promise<void> =>
-    isLane(resource.id) ? serveLane(serving, resource) : adoptCell(group, resource);
+    isLane(resource.id) ? serveLane(serving, lanes, resource) : adoptCell(group, resource);
   const worker = await joinGroup(group, closed, { ...join, name, session }, run, {
     service: names,
     onJoined: (context, signal) => {
@@ -130,5 +137,5 @@ export async function serve(group: SharedGroup, definition: Definition, options:
     await worker.close().catch(serving.report);
     throw error;
   });
-  return new CellWorker(group, serving.lanes, worker);
+  return new CellWorker(group, lanes, worker);
 }

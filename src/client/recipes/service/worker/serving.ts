@@ -14,14 +14,11 @@ import type { LaneReads } from '../stored/lane-batcher.js';
 import { RESULT_SECONDS } from '../stored/results.js';
 import type { Budget } from './budget.js';
 import type { BugReporter } from './bugs.js';
-import type { Lane } from './lane.js';
 import type { LaneWatch } from './lane-watch.js';
 import type { Places } from './places.js';
 import type { CallReporter } from './reporter.js';
 
 export interface Serving extends GroupAccess, Definition {
-  /** The lanes that the worker owns, by their IDs. */
-  readonly lanes: Map<string, Lane>;
   readonly budget: Budget;
   readonly expiry: Expiry;
   readonly reads: LaneReads;
