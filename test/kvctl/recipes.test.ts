@@ -22,7 +22,7 @@ beforeAll(async () => {
   cluster = await Cluster.start({ kind: 'hexkeep', size: 1 });
   client = new Client({ endpoints: cluster.endpoints });
   await createSample(client, 'no\x1b[2J\nmail');
-}, 40_000);
+});
 
 afterAll(async () => {
   client.close();

@@ -49,7 +49,7 @@ beforeAll(async () => {
     const worker = await client.ownership.group(name).service({ methods: {} }).serve();
     await worker.close();
   }
-}, 40_000);
+});
 
 afterAll(async () => {
   client.close();
