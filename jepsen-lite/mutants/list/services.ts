@@ -60,7 +60,8 @@ export const servicesMutants: readonly Mutant[] = [
       find: 'withLowestReserve(requests), options)',
       replace: `withLowestReserve(requests), options).catch((error: { code: number }) => {
         if (requests.length === 1 || ![3, 5].includes(error.code)) throw error;
-        return requests.map((): TxnResponse => ({ succeeded: true, responses: [] }));
+        const applied = { succeeded: true, header: { revision: Number.MAX_SAFE_INTEGER } } as TxnResponse;
+        return requests.map(() => ({ ...applied, responses: [] }));
       })`,
     },
   ),

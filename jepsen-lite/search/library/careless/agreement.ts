@@ -74,7 +74,11 @@ export class Agreement {
     const [stored, effects] = [this.#stored.get(mark) ?? [], this.#writes.get(mark) ?? []];
     if (!stored.some((change) => isUnder(PREFIXES.data, change))) {
       // A recipe may write a key again, as a saga does with its record after each step.
-      this.#expectCount(`${mark} was stored`, new Set(stored.map(({ key }) => key)).size, effects, 1);
+      const keys = new Set(stored.map(({ key }) => key));
+      // A service moves a send that has failed to another key.
+      for (const { key, value, revision } of this.#observed)
+        if (value === undefined && stored.some((put) => put.revision === revision && put.key !== key)) keys.delete(key);
+      this.#expectCount(`${mark} was stored`, keys.size, effects, 1);
       return;
     }
     const mayBeKept = ({ key, value, previous }: Observed): boolean =>
