@@ -76,7 +76,7 @@ export const servicesMutants: readonly Mutant[] = [
   ),
   mutant('lane-runs-one-cell', 'A lane runs one cell at a time: a slow method holds up the other cells.', {
     file: `${FOLDER}/worker/places.ts`,
-    find: 'this.#taken < (',
+    find: 'this.#taken - Math.min(this.#slow, SLOW_CELLS_MAX) < (',
     replace: 'this.#taken < Math.min(1, ',
   }),
   mutant(

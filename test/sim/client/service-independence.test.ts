@@ -72,7 +72,7 @@ describe.each(['stored', 'direct'] as const)('with %s calls', (kind) => {
       const call = (cell: string, input?: Defect): Promise<number> =>
         kind === 'stored'
           ? service.at(cell).count(input, { timeoutMs: 60_000 })
-          : worker.handle(cell, 'count', input, { id: String(ids++), timeoutMs: 60_000 });
+          : (worker.handle(cell, 'count', input, { id: String(ids++), timeoutMs: 60_000 }) as Promise<number>);
       let isOver = false;
       const bad = outcomeOf(call('bad', defect)).finally(() => {
         isOver = true;
@@ -141,3 +141,17 @@ it('a thousand cells whose methods hang do not delay another cell', () =>
     for (const cell of ['good', 'new']) await service.at(cell).count(undefined, { timeoutMs: PROMPT_MS });
     for (const outcome of await Promise.all(hanging)) expect(outcome).toContain(OUTCOMES.hangs);
   }));
+
+it.each([64 * 2 ** 20, 1])(
+  'more hanging methods than places delay no other cell, with %i bytes of memory',
+  (memoryBytes) =>
+    inScene(async (scene) => {
+      const service = serviceOf(scene);
+      await using _ = await service.serve({ ...QUIET, memoryBytes, timeoutMs: 60_000 });
+      await scene.sleep(5_000);
+      const [good = '', ...bad] = cellsInLaneOf('bad', 81);
+      for (const cell of bad) await service.send(cell).count('hangs');
+      await scene.sleep(6_000);
+      expect(await service.at(good).count(undefined, { timeoutMs: PROMPT_MS })).toBe(1);
+    }),
+);

@@ -20,6 +20,8 @@ import { type Size, StateUse } from './state-use.js';
 
 /** A run that times out after one read has taken this long, or half of its time, has met an outage. */
 const SLOW_READ_MS = 1_000;
+/** A run that takes longer no longer keeps other cells of its lane waiting for a place. */
+const SLOW_RUN_MS = 250;
 
 /** The cell as the runs of one batch see it. */
 export interface RunningCell extends OuterAttempt {
@@ -125,7 +127,7 @@ export class Run {
 
   /** Calls the method, and prepares what it has included. Rejects as soon as the lane is lost or the call's time is up. */
   perform(context: object, method: (context: object) => unknown): Promise<Success> {
-    const { serving, watch } = this.#cell.lane;
+    const { serving, watch, places } = this.#cell.lane;
     return new Promise((resolve, reject) => {
       const stop = (reason: unknown): void => {
         end();
@@ -134,11 +136,19 @@ export class Run {
         reject(reason);
       };
       const leftMs = Math.max(0, Math.ceil(serving.timeoutMs - this.call.runMs));
-      const timer = this.#environment.after(leftMs, () => stop(this.#timedOut()));
+      const timeOut = (): void => stop(this.#timedOut());
+      let takePlaceBack: (() => void) | undefined;
+      const slowDown = (): void => {
+        takePlaceBack = places.lend();
+        timer = this.#environment.after(leftMs - SLOW_RUN_MS, timeOut);
+      };
+      let timer = this.#environment.after(Math.min(leftMs, SLOW_RUN_MS), leftMs > SLOW_RUN_MS ? slowDown : timeOut);
       const stopListening = whenAborted(watch.signal, () => stop(watch.signal.reason));
       const end = (): void => {
         timer.cancel();
         stopListening();
+        takePlaceBack?.();
+        takePlaceBack = undefined;
       };
       this.#act(withSignalOf(this, context), method).then(
         (success) => {

@@ -4,12 +4,16 @@
 import type { Budget } from './budget.js';
 
 export const PLACES_MAX = 64;
-/** While the worker's budget is exceeded. One method that hangs must not stop the lane. */
+/** While the worker's budget is exceeded. */
 const PLACES_MIN = 4;
+/** So many cells whose methods are slow let others have their places. */
+export const SLOW_CELLS_MAX = 4 * PLACES_MAX;
 
 export class Places {
   readonly #budget: Budget;
   #taken = 0;
+  /** The cells with a place whose methods are slow. */
+  #slow = 0;
   /** The cells that wait, in their order. */
   readonly #waiting = new Set<() => void>();
 
@@ -18,7 +22,7 @@ export class Places {
   }
 
   get #hasFree(): boolean {
-    return this.#taken < (this.#budget.isExceeded ? PLACES_MIN : PLACES_MAX);
+    return this.#taken - Math.min(this.#slow, SLOW_CELLS_MAX) < (this.#budget.isExceeded ? PLACES_MIN : PLACES_MAX);
   }
 
   /** Whether a cell waits for a place. */
@@ -44,6 +48,17 @@ export class Places {
 
   leave(): void {
     this.#taken--;
+    this.#admit();
+  }
+
+  /** Lends the place of a cell whose method is slow, until the returned function is called. */
+  lend(): () => void {
+    this.#slow++;
+    this.#admit();
+    return () => void this.#slow--;
+  }
+
+  #admit(): void {
     for (const admit of this.#waiting) {
       if (!this.#hasFree) return;
       this.#waiting.delete(admit);
