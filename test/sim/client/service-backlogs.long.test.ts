@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
 import type { Client } from '../../../src/client/index.js';
+import { PLACES_MAX } from '../../../src/client/recipes/service/worker/places.js';
 import { isQuotaFull } from '../../../src/errors.js';
 import { cellKeys, cellsInLaneOf } from '../../support/service-keys.js';
 import { inScene } from './recipe-scene.js';
@@ -10,8 +11,7 @@ import { type Log, logOf, numbered, QUIET, startWorker, textsOf } from './servic
 
 /** Several times the window of a cell. */
 const LONG = 700;
-/** More cells than a worker has places. */
-const MANY_CELLS = 1_200;
+const MANY_CELLS = 4 * PLACES_MAX;
 const HOUR_MS = 3_600_000;
 
 async function sendInTurn(log: Log, cell: string, texts: readonly string[]): Promise<void> {
@@ -117,10 +117,10 @@ describe('a backlog in some cells', () => {
       for (const texts of await textsOf(log, busy)) expect(texts.length).toBeLessThan(LONG / 2);
     }));
 
-  it('does not starve the others when more cells have work than the worker has places', () =>
+  it('does not starve the others when more cells have work than their lane has places', () =>
     inScene(async (scene) => {
       const log = logOf(scene.client);
-      const cells = numbered('cell-', MANY_CELLS);
+      const cells = cellsInLaneOf('a', MANY_CELLS);
       const texts = numbered('', 20);
       for (const text of texts) await Promise.all(cells.map((cell) => log.send(cell).note(text)));
       const [begun, ended] = [new Set<string>(), new Set<string>()];
@@ -132,7 +132,7 @@ describe('a backlog in some cells', () => {
       };
       await startWorker(scene, 'worker', { during, ttlSeconds: 10 });
       await scene.sleep(1_500);
-      await log.at('quiet').noted(undefined, { timeoutMs: 2_000 });
+      await log.at('a').noted(undefined, { timeoutMs: 2_000 });
       expect(ended.size).toBeLessThan(MANY_CELLS / 2);
       while (ended.size < MANY_CELLS) await scene.sleep(1_000);
       await scene.sleep(1_000);

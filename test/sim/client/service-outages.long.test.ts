@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { RegionsScene } from '../../../jepsen-lite/sim/regions-scene.js';
 import type { Client } from '../../../src/client/index.js';
+import { PLACES_MAX } from '../../../src/client/recipes/service/worker/places.js';
 import { otherTask } from '../../support/client-spies.js';
 import { regionsTest } from '../../support/harness/regions-test.js';
 import { cellKeys, cellOutsideLanesOf, cellsInLaneOf } from '../../support/service-keys.js';
@@ -108,13 +109,13 @@ regionsTest('more cells than places wait for a lost partition, and the others go
   const { world, network } = scene.cluster;
   const log = logOf(await place(scene, ['log/'], 'far/'));
   const worker = await scene.wait(log.serve(QUIET));
-  await scene.wait(log.at('quiet').noted());
+  await scene.wait(log.at('a').noted());
   scene.cutOff('us');
   await world.advance(5_000);
-  const cells = numbered('cell-', 600);
+  const cells = cellsInLaneOf('a', 2 * PLACES_MAX);
   await scene.wait(Promise.all(cells.map((cell) => log.send(cell).readAndNote({ key: 'far/k', text: 'read' }))));
   for (let i = 0; i < 20; i++) {
-    await scene.wait(log.at(`quiet-${i}`).noted(undefined, { timeoutMs: 2_000 }));
+    await scene.wait(log.at('a').noted(undefined, { timeoutMs: 2_000 }));
     await world.advance(1_000);
   }
   network.healAll();
