@@ -121,18 +121,18 @@ describe('a backlog in some cells', () => {
     inScene(async (scene) => {
       const log = logOf(scene.client);
       const cells = cellsInLaneOf('a', MANY_CELLS);
-      const texts = numbered('', 20);
+      const texts = numbered('', 12);
       for (const text of texts) await Promise.all(cells.map((cell) => log.send(cell).note(text)));
       const [begun, ended] = [new Set<string>(), new Set<string>()];
       let begunAtFirstEnd = 0;
       const during = (text: string, cell: string): Promise<void> => {
         begun.add(cell);
         if (text === texts.at(-1) && ended.add(cell).size === 1) begunAtFirstEnd = begun.size;
-        return scene.sleep(100);
+        return scene.sleep(50);
       };
       await startWorker(scene, 'worker', { during, ttlSeconds: 10 });
-      await scene.sleep(1_500);
-      await log.at('a').noted(undefined, { timeoutMs: 2_000 });
+      await scene.sleep(500);
+      await log.at('a').noted(undefined, { timeoutMs: 1_000 });
       expect(ended.size).toBeLessThan(MANY_CELLS / 2);
       while (ended.size < MANY_CELLS) await scene.sleep(1_000);
       await scene.sleep(1_000);

@@ -1,11 +1,10 @@
 // Sends and timers that wait for the store, or for one of its partitions. That wait is no failure of their method.
 
 import { describe, expect, it } from 'vitest';
-import type { RegionsScene } from '../../../jepsen-lite/sim/regions-scene.js';
-import type { Client } from '../../../src/client/index.js';
 import { PLACES_MAX } from '../../../src/client/recipes/service/worker/places.js';
 import { otherTask } from '../../support/client-spies.js';
-import { regionsTest } from '../../support/harness/regions-test.js';
+import { LOSABLE, placeInEu } from '../../support/harness/lost-region.js';
+import { regionsTest, VIENNA } from '../../support/harness/regions-test.js';
 import { cellKeys, cellOutsideLanesOf, cellsInLaneOf } from '../../support/service-keys.js';
 import { inScene, type Scene } from './recipe-scene.js';
 import { logOf, numbered, QUIET, startWorker, textsOf } from './service-log.js';
@@ -64,32 +63,22 @@ describe.each(Object.entries(OUTAGES))('through %s', (_, outage) => {
     }));
 });
 
-const TWO_REGIONS = ['eu', 'eu', 'eu', 'eu', 'us', 'us', 'us'];
-
-/** Keeps the keys under `far` in the region us, and those under `near` in eu. */
-async function place(scene: RegionsScene, near: readonly string[], far: string): Promise<Client> {
-  const client = scene.client('eu');
-  await scene.wait(client.placement.set(far, { regions: ['us'] }));
-  for (const prefix of near) await scene.wait(client.placement.set(prefix, { regions: ['eu'] }));
-  await scene.wait(client.placement.pinSequencer('eu'));
-  await scene.cluster.world.advance(5_000);
-  return client;
-}
+const FAR = `${VIENNA}k`;
 
 for (const method of ['readAndNote', 'deleteAndNote'] as const)
   regionsTest(
     `sends of ${method} to a lost partition delay only their cell, and keep their order`,
-    TWO_REGIONS,
+    LOSABLE,
     async (scene) => {
       const { world, network } = scene.cluster;
-      const log = logOf(await place(scene, ['log/'], 'far/'));
+      const log = logOf(await placeInEu(scene));
       const others = [...cellsInLaneOf('a', 1), cellOutsideLanesOf('a')];
       const failures: unknown[] = [];
       const worker = await scene.wait(log.serve({ ...QUIET, onCall: ({ error }) => error && failures.push(error) }));
       await scene.wait(log.at('a').noted());
-      scene.cutOff('us');
+      scene.cutOff('eu');
       await world.advance(5_000);
-      await scene.wait(log.send('a')[method]({ key: 'far/k', text: 'accepted' }));
+      await scene.wait(log.send('a')[method]({ key: FAR, text: 'accepted' }));
       for (const step of STEPS.slice(1)) await scene.wait(log.send('a').note(step));
       const rounds = numbered('', 40);
       for (const name of rounds) {
@@ -105,15 +94,15 @@ for (const method of ['readAndNote', 'deleteAndNote'] as const)
     },
   );
 
-regionsTest('more cells than places wait for a lost partition, and the others go on', TWO_REGIONS, async (scene) => {
+regionsTest('more cells than places wait for a lost partition, and the others go on', LOSABLE, async (scene) => {
   const { world, network } = scene.cluster;
-  const log = logOf(await place(scene, ['log/'], 'far/'));
+  const log = logOf(await placeInEu(scene));
   const worker = await scene.wait(log.serve(QUIET));
   await scene.wait(log.at('a').noted());
-  scene.cutOff('us');
+  scene.cutOff('eu');
   await world.advance(5_000);
   const cells = cellsInLaneOf('a', 2 * PLACES_MAX);
-  await scene.wait(Promise.all(cells.map((cell) => log.send(cell).readAndNote({ key: 'far/k', text: 'read' }))));
+  await scene.wait(Promise.all(cells.map((cell) => log.send(cell).readAndNote({ key: FAR, text: 'read' }))));
   for (let i = 0; i < 20; i++) {
     await scene.wait(log.at('a').noted(undefined, { timeoutMs: 2_000 }));
     await world.advance(1_000);
@@ -124,14 +113,16 @@ regionsTest('more cells than places wait for a lost partition, and the others go
   await scene.wait(worker.close());
 });
 
-regionsTest('a lane in a lost partition delays only its cells', TWO_REGIONS, async (scene) => {
+regionsTest('a lane in a lost partition delays only its cells', LOSABLE, async (scene) => {
   const { world, network } = scene.cluster;
-  const log = logOf(await place(scene, [], cellKeys('log', 'a').lane.prefix));
+  const client = await placeInEu(scene);
+  await scene.wait(client.placement.set(cellKeys('log', 'a').lane.prefix, { regions: ['eu'] }));
+  const log = logOf(client);
   const near = cellOutsideLanesOf('a');
   const worker = await scene.wait(log.serve(QUIET));
   await scene.wait(log.at(near).noted());
   await scene.wait(log.at('a').remind({ name: 'timer', ms: 8_000 }));
-  scene.cutOff('us');
+  scene.cutOff('eu');
   await world.advance(5_000);
   const rounds = numbered('', 20);
   for (const name of rounds) {

@@ -187,20 +187,14 @@ describe('more wake-ups than a lane keeps in memory', () => {
       expect([await textsOf(log, cells), await wakeKeysOf(scene.client)]).toEqual([cells.map(() => ['once']), []]);
     }));
 
-  it('do not hide a later one while their commits keep failing', () =>
+  it('do not hide a later one while their methods hang', () =>
     inScene(async (scene) => {
       const log = logOf(scene.client);
-      const begun = new Set<string>();
-      await startWorker(scene, 'worker', { during: (text) => begun.add(text) });
+      await startWorker(scene, 'worker', { during: (text) => text === 'hangs' && new Promise(() => {}) });
       await log.at('a').remind({ name: 'later', ms: 4_000 });
-      await Promise.all(cells.map((cell) => log.at(cell).remind({ name: 'stuck', ms: 2_000 })));
-      intercept(async (request, send) => {
-        const isWrite = request.success?.some(({ requestRange }) => requestRange === undefined);
-        if (isWrite === true) throw new RpcError(Code.unavailable, 'connection lost');
-        return await send();
-      });
-      await scene.sleep(5_000);
-      expect(begun).toContain('later');
+      await Promise.all(cells.slice(0, 300).map((cell) => log.at(cell).remind({ name: 'hangs', ms: 2_000 })));
+      await scene.sleep(4_500);
+      expect(await log.at('a').texts()).toEqual(['later']);
     }));
 });
 
@@ -209,7 +203,7 @@ it('a new owner loads no cell that only waits for a distant timer', () =>
     const log = logOf(scene.client);
     const first = await startWorker(scene, 'first');
     await Promise.all(numbered('cell-', 300).map((cell) => log.at(cell).remind({ name: 'distant', ms: DAY_MS })));
-    await scene.sleep(200_000);
+    await scene.sleep(130_000);
     expect(first.worker.owned).toEqual([]);
     await first.worker.close();
     const { worker } = await startWorker(scene, 'second');
