@@ -71,7 +71,7 @@ export class Lane implements LaneAccess {
     this.places = new Places(serving.budget);
     const [calls, sends] = [nameOfText(keys.calls), nameOfText(keys.sends)];
     this.#names = { calls, sends, cells: nameOfText(keys.cells), due: nameOfText(keys.due) };
-    this.#search = new SendSearch(this, (name) => this.#cellAt(name, this.#names.sends.length)?.review());
+    this.#search = new SendSearch(this, (name) => this.#onSendFound(name));
     this.#wakeUps = new WakeUps(this, (name) => this.#onWakeUp(name));
     this.ready = this.#begin();
   }
@@ -159,6 +159,13 @@ export class Lane implements LaneAccess {
   #reviewChanged(): void {
     for (const cell of this.#changed) cell.review();
     this.#changed.clear();
+  }
+
+  /** Returns whether the send's cell is new in memory. */
+  #onSendFound(name: string): boolean {
+    const { size } = this.#cells;
+    this.#cellAt(name, this.#names.sends.length)?.review();
+    return this.#cells.size > size;
   }
 
   #onWakeUp(name: string): void {

@@ -5,15 +5,17 @@ import { backOff } from '../../shared/back-off.js';
 import type { LaneAccess } from './serving.js';
 
 const PAGE_KEYS = 64;
+/** A page may find only one cell, and one that is in memory already. So a crowded lane waits for a turn only after so many new cells. */
+const CELLS_PER_TURN = 32;
 
 export class SendSearch {
   readonly #lane: LaneAccess;
-  readonly #onFound: (name: string) => void;
+  readonly #onFound: (name: string) => boolean;
   /** - `again`: a send may lie before the place that the current pass has reached. */
   #state: 'complete' | 'running' | 'again' = 'complete';
 
-  /** `onFound` gets the `nameOf` the key of a send, for at least one send of each cell. */
-  constructor(lane: LaneAccess, onFound: (name: string) => void) {
+  /** `onFound` gets the `nameOf` the key of a send, for at least one send of each cell. It returns whether the cell is new in memory. */
+  constructor(lane: LaneAccess, onFound: (name: string) => boolean) {
     this.#lane = lane;
     this.#onFound = onFound;
   }
@@ -34,8 +36,12 @@ export class SendSearch {
     const { keys, serving, watch, places } = this.#lane;
     const prefix = nameOfText(keys.sends);
     let from: string | undefined;
+    let newCells = 0;
     for (let failures = 0; (from !== undefined || this.#state === 'again') && !watch.signal.aborted;) {
-      await places.turn();
+      if (from === undefined || newCells >= CELLS_PER_TURN) {
+        newCells = 0;
+        await places.turn();
+      }
       if (from === undefined) this.#state = 'running';
       from ??= prefix;
       const page = await watch.readFirst(keys.sends, PAGE_KEYS, from).catch((error: unknown) => {
@@ -46,7 +52,7 @@ export class SendSearch {
         continue;
       }
       failures = 0;
-      for (const { name } of page.found) this.#onFound(name);
+      for (const { name } of page.found) newCells += Number(this.#onFound(name));
       const last = page.found.at(-1)?.name;
       from = page.more && last !== undefined ? afterCellOf(last, prefix.length) : undefined;
     }
