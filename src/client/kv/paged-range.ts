@@ -18,6 +18,16 @@ export interface Page {
   readonly revision: number;
 }
 
+/** Calls `read` with `limit`, and with lower limits while the member refuses the response as too large. `limit` is above 0. */
+export async function readFitting<T>(limit: number, read: (limit: number) => Promise<T>): Promise<T> {
+  try {
+    return await read(limit);
+  } catch (error) {
+    if (limit === 1 || !isBeyondMemoryBudget(error)) throw error;
+    return await readFitting(Math.ceil(limit / SHRINK_FACTOR), read);
+  }
+}
+
 /** Yields at least one response. All are read at `first.revision`, or else at the revision of the first response. */
 export async function* readPages(
   first: Page,

@@ -50,9 +50,10 @@ export class Backlog {
     return this.contents === undefined && bytes === 0 ? 0 : CELL_BYTES + bytes;
   }
 
-  /** Whether the store has nothing for the cell to do that the lane would not find again. */
+  /** Whether the cell is not loaded, and the store has nothing for it to do that the lane would not find again. */
   get isEmpty(): boolean {
-    return this.calls.size === 0 && this.sends.isEmpty && this.wakeUps.size === 0 && this.#loading === undefined;
+    if (this.contents !== undefined || this.#loading !== undefined) return false;
+    return this.calls.size === 0 && this.sends.isEmpty && this.wakeUps.size === 0;
   }
 
   #arrival(revision: number): Arrival {
@@ -177,6 +178,8 @@ export class Backlog {
   /** The time until a cell without work has some again, unless the lane will tell it. */
   get restMs(): number | undefined {
     const heldMs = this.stalls.sendsHeldUntilMs - this.#environment.nowMs();
+    // The hold may have ended since the caller has looked for work.
+    if (heldMs <= 0 && !this.sends.isEmpty && this.hasWork()) return 1;
     const schedule = this.contents?.schedule;
     const asideMs = schedule?.hasSetAside === true ? (schedule.nextMs ?? 0) - wallMs(this.#environment) : undefined;
     const ms = Math.min(heldMs > 0 ? heldMs : Number.POSITIVE_INFINITY, asideMs ?? Number.POSITIVE_INFINITY);

@@ -1,7 +1,7 @@
 // One cell in the owner of its lane. It works while it has something to do, and then rests until it is unloaded.
 
 import { serviceErrors } from '../../../../errors/service.js';
-import { InvariantViolation, type RpcError } from '../../../../errors.js';
+import { InvariantViolation, invariant, type RpcError } from '../../../../errors.js';
 import { waitForShared } from '../../../base/cancellation.js';
 import type { ClientEnvironment, ClientTimer } from '../../../base/environment.js';
 import { backOff } from '../../shared/back-off.js';
@@ -15,6 +15,9 @@ import { Backlog } from './backlog.js';
 import type { Ended } from './call.js';
 import { WAITING_CALLS_MAX } from './call-line.js';
 import { CellCommits, type Progress } from './commits.js';
+
+/** A step finds nothing to commit if its work has just left. It then awaits no request, so an endless series would freeze the process. */
+const IDLE_STEPS_MAX = 1_000;
 
 export class Cell implements Resident {
   readonly backlog: Backlog;
@@ -63,10 +66,10 @@ export class Cell implements Resident {
   }
 
   #leaveIfDone(): void {
-    if (this.#work !== undefined || this.heapBytes > 0 || !this.backlog.isEmpty) return;
-    // A later loop of this object would make the lane forget its successor.
+    if (this.#work !== undefined || !this.backlog.isEmpty) return;
     this.#alarm?.cancel();
-    this.#lane.forget(this.backlog.keys.cell);
+    this.#lane.serving.budget.keep(this);
+    this.#lane.forget(this.backlog.keys.cell, this);
   }
 
   /** A state that the cell has had. It may keep changing. */
@@ -120,10 +123,12 @@ export class Cell implements Resident {
     this.#alarm?.cancel();
     this.#alarm = undefined;
     try {
-      for (let failures = 0; !watch.signal.aborted;) {
+      for (let [failures, idleSteps] = [0, 0]; !watch.signal.aborted;) {
         this.#finishEnded();
         if (this.backlog.hasWork()) {
           const progress = await this.#step();
+          idleSteps = progress === 'idle' ? idleSteps + 1 : 0;
+          invariant(idleSteps < IDLE_STEPS_MAX, 'service: a cell has work, but nothing to commit');
           if (progress === 'committed') failures = 0;
           if (progress === 'backOff' || (progress === 'committed' && this.#lane.places.isWanted)) this.#leavePlace();
           if (progress === 'backOff') await backOff(serving.connection, failures++, watch.signal);

@@ -34,10 +34,11 @@ const SET_ASIDE_MS = 10_000;
 /**
  * What a step has come to:
  * - `committed`: the cell may give up its place and its memory.
+ * - `idle`: there was nothing to commit.
  * - `repeat`: its calls need another commit, and remember why.
  * - `backOff`: the store has failed, so the cell should wait without a place.
  */
-export type Progress = 'committed' | 'repeat' | 'backOff';
+export type Progress = 'committed' | 'idle' | 'repeat' | 'backOff';
 
 /** A commit that has ended. */
 interface Commit {
@@ -166,11 +167,12 @@ export class CellCommits {
     if (action === 'catchUp' || action === 'pauseAndCatchUp') isToBlame = await this.#catchUp(batch);
     else if (action === 'passOnRefusal') await this.#passOnRefusal(first as Call, error);
     else if (action === 'setAside') this.#setAside(first as Call, SET_ASIDE_MS);
-    if (action === 'setAside' || action === 'backOff' || action === 'stall') this.#lane.serving.report(error);
-    if (action === 'backOff' || action === 'stall') {
+    if (action === 'setAside' || action === 'backOff' || action === 'stall') {
+      this.#lane.serving.report(error);
       for (const call of calls) call.pardon();
-      return action === 'stall' ? await this.#stall(calls) : 'backOff';
     }
+    if (action === 'stall') return await this.#stall(calls);
+    if (action === 'backOff') return 'backOff';
     if (charge !== undefined && isToBlame) this.#charge(first as Call, charge, error);
     return 'repeat';
   }
@@ -190,7 +192,7 @@ export class CellCommits {
     for (const { call, answer } of batch.completed) this.#answer(call, answer, batch.twins?.get(call));
     if (batch.wakeUp?.isScheduling === true) unsureCells.delete(keys.cell);
     if (watch.revision < batch.revision && batch.changesMemory) await watch.reached(batch.revision);
-    return 'committed';
+    return batch.isEmpty ? 'idle' : 'committed';
   }
 
   /**

@@ -119,6 +119,10 @@ export class Batch implements RunningCell {
     return this.completed.map(({ call }) => call);
   }
 
+  get isEmpty(): boolean {
+    return this.completed.length === 0 && this.writes.operations === 0;
+  }
+
   get hasParts(): boolean {
     return this.#parts.length > 0;
   }
@@ -163,7 +167,7 @@ export class Batch implements RunningCell {
     this.wakeUp = moveWakeUp(this, situation);
     // The commit may store one of them again, and that one may come before the response.
     for (const name of this.wakeUp.ended) this.#backlog.wakeUps.delete(name);
-    if (this.completed.length === 0 && this.writes.operations === 0) return 'committed';
+    if (this.isEmpty) return 'committed';
     const operations = this.#parts.map((part) => part.op);
     this.#footprint = new Footprint(serving, keys, this, operations);
     for (const part of this.#parts) this.writes.include(() => part);
@@ -189,8 +193,7 @@ export class Batch implements RunningCell {
     const run = this.#run as Run;
     const timeoutMs = run.call.kind === 'call' ? undefined : this.#plan.stalledMs;
     const read = this.lane.serving.kv.range(key, rangeEnd, timeoutMs ? { timeoutMs, ...options } : options);
-    // A method that has set its own timeout expects the failure.
-    return options?.timeoutMs === undefined ? run.awaitStore(read) : read;
+    return run.awaitStore(read, options?.timeoutMs !== undefined);
   }
 
   /** What the commit would count against the server's limit on operations, without the contents of parts. */
@@ -308,7 +311,7 @@ export class Batch implements RunningCell {
   async #afterThrow(run: Run, error: unknown): Promise<Answer | undefined> {
     const { serving, watch } = this.lane;
     const { call, hasTimedOut } = run;
-    if (isRevisionMissing(error) || watch.signal.aborted) throw error;
+    if ((run.hasLostRevision && isRevisionMissing(error)) || watch.signal.aborted) throw error;
     // The method may still be running, and must not see the reads and writes of later ones.
     if (hasTimedOut) this.#endMs = Number.NEGATIVE_INFINITY;
     if (call.kind === 'call') {

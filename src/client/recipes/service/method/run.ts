@@ -6,6 +6,7 @@ import { unlessAborted, whenAborted } from '../../../base/cancellation.js';
 import { type CallMetadata, type ClientEnvironment, wallMs } from '../../../base/environment.js';
 import { isTransient } from '../../../base/timing.js';
 import { internalsOf, type OuterAttempt } from '../../../stm/internals.js';
+import { isRevisionMissing } from '../../../stm/misuse.js';
 import { StmAttempt } from '../../../stm/stm.js';
 import type { StmPart } from '../../../stm/write-set.js';
 import type { Call } from '../cell/call.js';
@@ -71,6 +72,8 @@ export class Run {
   hasTimedOut = false;
   /** The error of a read that has failed for an outage, or the timeout if a slow read has caused it. */
   outage: unknown;
+  /** The store no longer has the revision of one of its reads, which a new batch does not need. */
+  hasLostRevision = false;
   readonly #cell: RunningCell;
   readonly #environment: ClientEnvironment;
   #abort: AbortController | undefined;
@@ -100,20 +103,21 @@ export class Run {
     return this.#abort.signal;
   }
 
-  /** Settles like `read`, and notes whether it has met an outage. */
-  async awaitStore<T>(read: T | Promise<T>): Promise<T> {
+  /** Settles like `read`, and notes whether it has met an outage. A method that has set its own timeout expects that. */
+  async awaitStore<T>(read: T | Promise<T>, hasOwnTimeout = false): Promise<T> {
     if (!types.isPromise(read)) return read;
     const beganMs = this.#environment.nowMs();
     this.#reads ??= new Map();
-    this.#reads.set(read, beganMs);
+    if (!hasOwnTimeout) this.#reads.set(read, beganMs);
     try {
       return await unlessAborted(read as Promise<T>, this.signal);
     } catch (error) {
-      if (this.#stop === undefined && isTransient(error)) this.outage = error;
+      if (this.#stop === undefined && !hasOwnTimeout && isTransient(error)) this.outage = error;
+      this.hasLostRevision ||= isRevisionMissing(error);
       throw error;
     } finally {
-      this.#reads.delete(read);
-      this.#longestReadMs = Math.max(this.#longestReadMs, this.#environment.nowMs() - beganMs);
+      if (this.#reads.delete(read))
+        this.#longestReadMs = Math.max(this.#longestReadMs, this.#environment.nowMs() - beganMs);
     }
   }
 

@@ -14,6 +14,7 @@ import { sharingTimeout } from '../../../base/serial.js';
 import { Codec } from '../../../collection/codec.js';
 import { unwrap } from '../../../collection/decoded.js';
 import { CALL_TIMEOUT_MS_DEFAULT, type CallOptions } from '../../../connection/options.js';
+import { readFitting } from '../../../kv/paged-range.js';
 import { op } from '../../../kv/txn.js';
 import { isRevisionMissing } from '../../../stm/misuse.js';
 import { PendingReads } from '../../../stm/pending-reads.js';
@@ -43,9 +44,9 @@ const NOT_AWAITED = 'the query returned before its reads had finished: is an awa
 
 const { id: _id, ...queryOptions } = serviceCallOptions;
 
-function firstKeysOf(prefix: string): RequestOpInit {
+function firstKeysOf(prefix: string, limit: number): RequestOpInit {
   const { key, rangeEnd } = prefixRange(prefix);
-  return { requestRange: { key, rangeEnd, limit: SMALL_KEYS_MAX } };
+  return { requestRange: { key, rangeEnd, limit } };
 }
 
 const bytesOf = (kvs: readonly KeyValue[]): number => kvs.reduce((sum, { value }) => sum + value.length, 0);
@@ -108,8 +109,9 @@ export class Queries {
     const { environment } = connection;
     const { cell } = keys;
     const isCopied = this.#copies.has(cell) && isKnownAsHexkeep(connection);
-    const read = isCopied ? op.get(keys.state) : firstKeysOf(keys.state);
-    const { range, revision } = await this.#reads.add(keys.lane, read, remaining());
+    const { range, revision } = await readFitting(SMALL_KEYS_MAX, (limit) =>
+      this.#reads.add(keys.lane, isCopied ? op.get(keys.state) : firstKeysOf(keys.state, limit), remaining()),
+    );
     const isSmall = !isCopied && !range.more && bytesOf(range.kvs) <= SMALL_BYTES_MAX;
     const mayCopy = !isSmall && isKnownAsHexkeep(connection);
     if (!mayCopy) {

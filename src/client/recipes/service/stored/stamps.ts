@@ -16,6 +16,8 @@ export const stampOf = (revision: number, sequence: number, unique: string): str
 /** The send was not made before this revision. It is 0 for a malformed stamp. */
 export const revisionOfStamp = (stamp: string): number => Number.parseInt(stamp.slice(0, REVISION_DIGITS), 36) || 0;
 
-/** The revision at which the send was made. `modRevision` is that of its key. */
+/** The revision at which the send was made. `modRevision` is that of its key, which is lower if the key was copied from another store. */
 export const revisionOfSend = (stamp: string, modRevision: number): number =>
-  stamp.endsWith(MOVED) && stamp.at(-MOVED.length - 1) === '.' ? revisionOfStamp(stamp) : modRevision;
+  stamp.endsWith(MOVED) && stamp.at(-MOVED.length - 1) === '.'
+    ? Math.min(revisionOfStamp(stamp), modRevision)
+    : modRevision;

@@ -6,13 +6,13 @@ import { keyOfName, nameOf, nameOfText, prefixEnd } from '../../../base/bytes.js
 import { whenAborted } from '../../../base/cancellation.js';
 import { Serial } from '../../../base/serial.js';
 import { isTransient } from '../../../base/timing.js';
-import { PAGE_KEYS_DEFAULT, readPages } from '../../../kv/paged-range.js';
+import { PAGE_KEYS_DEFAULT, readFitting, readPages } from '../../../kv/paged-range.js';
 import { op } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import type { OwnedResource } from '../../ownership/owned.js';
 import { type Change, changeOf } from '../stored/entry.js';
 import type { LaneKeys } from '../stored/keys.js';
-import type { LaneReads } from '../stored/lane-batcher.js';
+import type { LaneRead, LaneReads } from '../stored/lane-batcher.js';
 
 /** A range with more keys takes requests of its own. */
 const SHARED_READ_KEYS = 128;
@@ -143,8 +143,7 @@ export class LaneWatch {
   /** The first keys under a watched prefix. With `from`, the `nameOf` a key, it begins there and leaves the values out. */
   async readFirst(prefix: string, limit: number, from?: string): Promise<Page> {
     const key = from === undefined ? Buffer.from(prefix) : keyOfName(from);
-    const requestRange = { key, rangeEnd: prefixEnd(prefix), limit, keysOnly: from !== undefined };
-    const { range, revision } = await this.#serving.reads.add(this.#keys, { requestRange }, { signal: this.signal });
+    const { range, revision } = await this.#readShared(key, prefixEnd(prefix), limit, from !== undefined);
     return await this.#delivered(range.kvs, range.more, revision);
   }
 
@@ -154,12 +153,19 @@ export class LaneWatch {
     return await this.#delivered(kvs, false, revision);
   }
 
+  /** It finds fewer than `keysMax` keys if their values are too large for one response. */
+  #readShared(key: Uint8Array, rangeEnd: Uint8Array, keysMax: number, keysOnly = false): Promise<LaneRead> {
+    const { signal } = this;
+    return readFitting(keysMax, (limit) =>
+      this.#serving.reads.add(this.#keys, { requestRange: { key, rangeEnd, limit, keysOnly } }, { signal }),
+    );
+  }
+
   async #readRange(prefix: string): Promise<{ readonly kvs: readonly KeyValue[]; readonly revision: number }> {
-    const { reads, kv } = this.#serving;
+    const { kv } = this.#serving;
     const { signal } = this;
     const [key, rangeEnd] = [Buffer.from(prefix), prefixEnd(prefix)];
-    const requestRange = { key, rangeEnd, limit: SHARED_READ_KEYS };
-    const { range, revision } = await reads.add(this.#keys, { requestRange }, { signal });
+    const { range, revision } = await this.#readShared(key, rangeEnd, SHARED_READ_KEYS);
     const last = range.kvs.at(-1);
     if (!range.more || last === undefined) return { kvs: range.kvs, revision };
     return await this.#largeReads.run({ signal }, async () => {

@@ -13,6 +13,7 @@ import { Cell } from '../cell/cell.js';
 import { byAge } from '../reads/memory.js';
 import type { Change } from '../stored/entry.js';
 import { CellKeys, type LaneKeys, laneKeysOf } from '../stored/keys.js';
+import type { Resident } from './budget.js';
 import { LaneWatch } from './lane-watch.js';
 import { PLACES_MAX, Places } from './places.js';
 import { SendSearch } from './send-search.js';
@@ -119,8 +120,8 @@ export class Lane implements LaneAccess {
     return this.#cells.get(name) ?? this.#cells.getOrInsertComputed(name, create);
   }
 
-  forget(cell: string): void {
-    this.#cells.delete(cell);
+  forget(name: string, cell: Resident): void {
+    if (this.#cells.get(name) === cell) this.#cells.delete(name);
   }
 
   /** The name of the cell that begins at `start` of a key. It is undefined if the key is not one that the library writes. */

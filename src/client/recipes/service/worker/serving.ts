@@ -12,7 +12,7 @@ import type { Expiry } from '../stored/expiry.js';
 import type { CellKeys, LaneKeys } from '../stored/keys.js';
 import type { LaneReads } from '../stored/lane-batcher.js';
 import { RESULT_SECONDS } from '../stored/results.js';
-import type { Budget } from './budget.js';
+import type { Budget, Resident } from './budget.js';
 import type { BugReporter } from './bugs.js';
 import type { LaneWatch } from './lane-watch.js';
 import type { Places } from './places.js';
@@ -50,8 +50,8 @@ export interface LaneAccess {
   readonly unsureCells: Set<string>;
   readonly watch: LaneWatch;
   readonly places: Places;
-  /** Drops a cell that has neither memory nor work. */
-  forget(cell: string): void;
+  /** Drops a cell that has neither memory nor work, unless another object has taken its name since it was last dropped. */
+  forget(name: string, cell: Resident): void;
   /** Runs a cell's work in the async context of the lane, not in that of the direct call or the peek that has caused it. */
   readonly inContext: <T>(action: () => T) => T;
 }
