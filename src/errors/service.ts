@@ -96,13 +96,6 @@ export const serviceErrors = {
       false,
       { cause },
     ),
-  /** The result that a caller of 0.6.0 finds. */
-  callMoved: (cell: string, id: string): RpcError =>
-    new RpcError(
-      Code.unknown,
-      `the outcome of the call to ${quoted(cell)} is unknown, because the service was upgraded: upgrade this program too, and repeat the call with the ID ${quoted(id)}`,
-      false,
-    ),
   notUpgraded: (group: string): RpcError =>
     new RpcError(
       Code.failedPrecondition,

@@ -11,7 +11,7 @@ import { clientOf, hasRelease, RELEASE_0_6 } from '../support/harness/release.js
 import { LONG_WAIT, until } from '../support/harness/wait.js';
 
 const REUSED = { code: Code.invalidArgument, message: expect.stringContaining('with another input') };
-const MOVED = { retryable: false, message: expect.stringContaining('unknown, because the service was upgraded') };
+const MOVED = { retryable: false, code: Code.dataLoss };
 const FENCED = { code: Code.failedPrecondition, message: expect.stringContaining('upgrade this program') };
 const PATIENT = { timeoutMs: 120_000 };
 
@@ -69,6 +69,15 @@ describe.runIf(hasRelease(RELEASE_0_6))('beside 0.6.0', () => {
     await old.send('a').pay(2, { id: 'sent' });
     await old.send('a').pay(5);
     await expect.poll(() => bank.at('a').paid(), LONG_WAIT).toEqual([1, 2, 3, 4, 5]);
+  });
+
+  it('an old caller that repeats a moved call while no worker runs is not told that it had no effect', async () => {
+    const [old, bank] = banksOf('repeated');
+    const worker = await bank.serve();
+    await expect(old.at('a').pay(1, { id: 'once', ...PATIENT })).rejects.toMatchObject(MOVED);
+    await expect.poll(() => bank.at('a').paid(), LONG_WAIT).toEqual([1]);
+    await worker.close();
+    await expect(old.at('a').pay(1, { id: 'once' })).rejects.toMatchObject(MOVED);
   });
 
   it('the sends of an old caller keep their order throughout the upgrade', async () => {

@@ -1,6 +1,7 @@
 // A collection inside a transaction.
 
 import { types } from 'node:util';
+import { errors } from '../../errors.js';
 import { checkOptions, refuseOptions } from '../base/arguments.js';
 import { nameOf } from '../base/bytes.js';
 import type { Connection } from '../connection/connection.js';
@@ -16,8 +17,13 @@ const attemptPut = { ...putOptions, ...replaceOptions };
 /** The value that a put replaces, or a function that finds it out. */
 type Replaced = Uint8Array | undefined | (() => Promise<Uint8Array | undefined>);
 
-/** Returns undefined if the keys of a collection can be used at once. @internal */
-export type WhenUsable = (options: CallOptions) => Promise<void> | undefined;
+/** Keeps attempts away from a collection whose values are still at other keys. @internal */
+export interface Gate {
+  /** Returns undefined if the keys can be used at once. */
+  pass(options: CallOptions): Promise<void> | undefined;
+  /** A snapshot before this revision may lack values. It is known once `pass` has resolved. */
+  readonly completeRevision: number;
+}
 
 /** Reads and writes the values of a collection through one attempt, with the rules of `StmAttempt`. */
 export class AttemptCollection<T, Input = T> {
@@ -26,10 +32,11 @@ export class AttemptCollection<T, Input = T> {
   /** The prefixes of the collection's namespace and of the attempt's. */
   readonly #own: Uint8Array;
   readonly #outer: Uint8Array;
+  readonly #gate: Gate | undefined;
   readonly #usable: Promise<void> | undefined;
 
   /** @internal */
-  constructor(attempt: StmAttempt, connection: Connection, codec: Codec<T>, whenUsable?: WhenUsable) {
+  constructor(attempt: StmAttempt, connection: Connection, codec: Codec<T>, gate?: Gate) {
     checkAttempt(attempt, connection);
     this.#attempt = attempt;
     this.#codec = codec;
@@ -37,7 +44,8 @@ export class AttemptCollection<T, Input = T> {
     this.#outer = (internalsOf(attempt).connection ?? connection).namespace?.prefix ?? Buffer.of();
     if (!this.#absolute(codec.prefix).subarray(0, this.#outer.length).equals(this.#outer))
       throw new TypeError('the collection is outside the namespace of the attempt: call atomically on the client');
-    const usable = whenUsable?.(internalsOf(attempt).options);
+    const usable = gate?.pass(internalsOf(attempt).options);
+    this.#gate = gate;
     this.#usable = usable;
     if (usable === undefined) return;
     // The attempt may end before it reads or commits.
@@ -75,6 +83,9 @@ export class AttemptCollection<T, Input = T> {
     if (this.#usable !== undefined) await this.#usable;
     const pending = PendingPuts.find(attempt, nameOf(key));
     let bytes = await internalsOf(attempt).read(key, {});
+    const { revision } = internalsOf(attempt).reads;
+    // No commit verifies an attempt that only reads. After this error, the attempt is repeated with a later snapshot.
+    if (revision > 0 && revision < (this.#gate?.completeRevision ?? 0)) throw errors.compacted();
     if (bytes === undefined) return undefined;
     if (pending !== undefined) bytes = await pending();
     const decoded = this.#codec.decode(id, bytes);

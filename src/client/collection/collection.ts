@@ -14,7 +14,7 @@ import { op, Txn, when } from '../kv/txn.js';
 import type { StmAttempt } from '../stm/stm.js';
 import { type CacheOptions, cacheOptions, type NearCache } from '../watch/near-cache.js';
 import { type Watches, type WatchOptions, watchOptions } from '../watch/watch.js';
-import { AttemptCollection, type WhenUsable } from './attempt.js';
+import { AttemptCollection, type Gate } from './attempt.js';
 import { CollectionCache } from './cache.js';
 import { CollectionWatcher } from './changes.js';
 import { type Codec, type ReplaceOptions, replaceOptions } from './codec.js';
@@ -29,8 +29,8 @@ export interface CollectionAccess {
   readonly kv: Kv;
   readonly watches: Watches;
   readonly cache: (prefix: Bytes, options: CacheOptions) => Promise<NearCache>;
-  /** An attempt has its own connection, so it awaits this before it uses the keys. @internal */
-  readonly whenUsable?: WhenUsable;
+  /** An attempt has its own connection, so it passes this before it uses the keys. @internal */
+  readonly gate?: Gate;
 }
 
 export interface CollectionReadOptions extends ReadOptions {
@@ -169,7 +169,7 @@ export class Collection<T, Input = T> {
 
   /** Returns the collection as an attempt of `atomically` sees it. Throws TypeError if it is outside the attempt's namespace. */
   in(attempt: StmAttempt): AttemptCollection<T, Input> {
-    return new AttemptCollection(attempt, this.#access.connection, this.#codec, this.#access.whenUsable);
+    return new AttemptCollection(attempt, this.#access.connection, this.#codec, this.#access.gate);
   }
 
   /** Watches all values. An invalid one is delivered as a change with an `error`, and the watch continues. */

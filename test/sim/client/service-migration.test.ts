@@ -48,21 +48,54 @@ it('gives a cell one wake-up, however many timers it has', () =>
     expect(await client.kv.getText(keys.wake)).toBe(String(DISTANT_MS));
   }));
 
-it('leaves an old caller an error that does not deny the effect, and its earlier results', () =>
-  inScene(async ({ client, session }) => {
-    const old = new OldProgram(client);
+it('leaves an old caller its earlier results, and for a moved call one that it cannot replace', () =>
+  inScene(async ({ client, session, sleep }) => {
+    const [diary, old] = [diaryOf(client), new OldProgram(client)];
     await old.call('a', 'hello', 'waiting', session.lease);
     await old.put('a/results/note/unread', { value: 1 }, session.lease);
-    await diaryOf(client).serve();
-    const result = JSON.parse((await client.kv.getText('diary/a/results/note/waiting')) as string);
-    expect(result).toEqual({
-      error: {
-        name: 'RpcError',
-        retryable: false,
-        ...failure(Code.unknown, 'unknown, because the service was upgraded'),
-      },
-    });
+    await diary.serve();
+    // An old caller would replace an error, and take an object for a success.
+    const note = await client.kv.getText('diary/a/results/note/waiting');
+    expect(JSON.parse(note as string)).toEqual(expect.stringContaining('the outcome is unknown'));
     expect(await client.kv.getText('diary/a/results/note/unread')).toBe('{"value":1}');
+
+    // The next adoption must not take that note for the call's result.
+    await sleep(1_000);
+    await old.call('a', 'late', 'late', session.lease);
+    await sleep(1_000);
+    await client.kv.delete(cellKeys('diary', 'a').result('note', 'late'));
+    await old.send('a', ['sent']);
+    await sleep(1_000);
+    expect(await client.kv.get(cellKeys('diary', 'a').result('note', 'late'))).toBeUndefined();
+    expect(await diary.at('a').note('hello', { id: 'waiting' })).toBe('hello');
+    expect(await diary.at('a').notes()).toEqual(['hello', 'late', 'sent']);
+  }));
+
+it('repeats an attempt whose snapshot is older than the migration', () =>
+  inScene(async ({ client, process }) => {
+    await new OldProgram(client).put('a/stored/pages/1', 'one');
+    const { pages } = diaryOf(client).collections('a');
+    const [hasRead, isServed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const reading = client.atomically(async (tx) => {
+      await tx.get('other');
+      hasRead.resolve();
+      await isServed.promise;
+      return await pages.in(tx).get('1');
+    });
+    await hasRead.promise;
+    await diaryOf((await process('worker')).client).serve();
+    isServed.resolve();
+    expect(await reading).toBe('one');
+  }));
+
+it('moves the sends of an old caller if the caps leave room for one resource beside the lanes', () =>
+  inScene(async ({ client, sleep }) => {
+    const diary = diaryOf(client);
+    await diary.serve({ resourcesMax: 65 });
+    await sleep(1_000);
+    await new OldProgram(client).send('a', ['sent']);
+    await sleep(3_000);
+    expect(await diary.at('a').notes()).toEqual(['sent']);
   }));
 
 it('keeps every reader and writer away from old keys, and lets them go on after the migration', () =>

@@ -5,19 +5,24 @@
 
 import type { KeyValue } from '../../../../../proto/gen/kv.js';
 import type { CompareInit, RequestOpInit } from '../../../../../proto/gen/rpc.js';
-import { serviceErrors } from '../../../../errors/service.js';
 import { keyOfName, textOfName } from '../../../base/bytes.js';
 import { op, when } from '../../../kv/txn.js';
 import type { Layout } from '../../ownership/layout.js';
 import { hashOfInput } from '../stored/input-hash.js';
 import { type CellKeys, keysOf, splitName } from '../stored/keys.js';
-import { encodeError, isFailure } from '../stored/results.js';
+import { isFailure } from '../stored/results.js';
 import { decodeSend, encodeSend, type SendRecord } from '../stored/sends.js';
 import { MOVED, stampOf } from '../stored/stamps.js';
 import { type OldKey, oldResultKey } from './old-keys.js';
 
 /** The largest sequence that fits in a stamp. */
 const ORDER_MAX = 36 ** 8 - 1;
+
+/**
+ * The old result of a call that has moved. Its caller would replace a stored error that it has not been waiting for, and at its deadline
+ * report that the call had no effect. It never replaces a value that is no JSON object, and rejects with DATA_LOSS instead.
+ */
+const MOVED_CALL = Buffer.from(JSON.stringify('the outcome is unknown, because an upgrade has moved the call'));
 
 interface OldRecord extends SendRecord {
   /** The program has chosen the ID. */
@@ -45,8 +50,8 @@ export interface Converting {
   readonly wallMs: number;
   /** It differs between transactions. */
   readonly uniqueId: string;
-  /** The lease of the errors for old callers. Only calls need it. */
-  readonly errorLease: bigint;
+  /** The lease of `MOVED_CALL`. Only calls need it. */
+  readonly resultLease: bigint;
 }
 
 const onlyIf = (compare: CompareInit[], ...success: RequestOpInit[]): RequestOpInit => ({
@@ -68,14 +73,12 @@ const unlessNewer = (key: string | Uint8Array, { kv }: Entry): RequestOpInit =>
 const stampAt = (revision: number, { order = 0 }: SendRecord): string =>
   stampOf(revision, Math.min(Math.max(0, Math.floor(order)), ORDER_MAX), MOVED);
 
-/** Without the error, its caller would withdraw the missing call at its deadline, and report that it had no effect. */
-function moveCall({ layout, errorLease }: Converting, keys: CellKeys, entry: Entry): RequestOpInit[] {
+function moveCall({ layout, resultLease }: Converting, keys: CellKeys, entry: Entry): RequestOpInit[] {
   const [method, id] = methodAndId(entry);
   const [call, oldResult] = [under(keys.calls, entry), oldResultKey(layout, entry)];
-  const error = encodeError(serviceErrors.callMoved(keys.cell, id));
   return [
     onlyIf([when.missing(call), when.missing(keys.result(method, id))], put(call, entry.kv.value, entry.kv)),
-    onlyIf([when.missing(oldResult)], op.put(oldResult, error, { lease: errorLease })),
+    onlyIf([when.missing(oldResult)], op.put(oldResult, MOVED_CALL, { lease: resultLease })),
   ];
 }
 
@@ -150,8 +153,9 @@ function wakeUp({ layout, uniqueId }: Converting, cell: string, dueMs: number): 
   return { requestTxn: { compare: [when.missing(keys.wake)], success, failure: [{ requestTxn: another }] } };
 }
 
-/** An error does not use up its ID, so only the old callers need it. */
-export const needsMove = ({ kind, kv }: Entry): boolean => kind !== 'result' || !isFailure(kv.value);
+/** An error does not use up its ID, so only the old callers need it. The same holds for `MOVED_CALL`. */
+export const needsMove = ({ kind, kv }: Entry): boolean =>
+  kind !== 'result' || !(isFailure(kv.value) || MOVED_CALL.equals(kv.value));
 
 /**
  * Returns one operation for each entry, and each cell's earliest due time. `earlier` has those of the previous transaction.

@@ -23,6 +23,8 @@ export class UpgradeGate {
   readonly #access: GroupAccess;
   /** A revision at which the group was found to be current. It is 0 before that. */
   revision = 0;
+  /** The revision since which all keys are in lanes. It is 0 for a group that no worker had served. */
+  completeRevision = 0;
   /** The history of the cluster to which `revision` belongs. A restore may bring the old keys back. */
   #binding: GroupAccess['connection']['binding'];
   readonly #waiters = new Set<Waiter>();
@@ -78,7 +80,7 @@ export class UpgradeGate {
   async #look(): Promise<(() => RpcError) | undefined> {
     const { connection, layout } = this.#access;
     const { binding } = connection;
-    const { format, strangers, revision } = await readGroup(this.#access);
+    const { format, formatRevision, strangers, revision } = await readGroup(this.#access);
     if (format.state === 'moving')
       return () => serviceErrors.stillUpgrading(layout.name, describeProgress(format.progress));
     if (format.state === 'missing') {
@@ -89,6 +91,7 @@ export class UpgradeGate {
       if ((await readGroup(this.#access)).format.state !== 'missing') return await this.#look();
     }
     this.revision = revision;
+    this.completeRevision = formatRevision;
     this.#binding = binding;
     return undefined;
   }

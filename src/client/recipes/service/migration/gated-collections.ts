@@ -52,5 +52,5 @@ export function gatedAccess({ connection: base, watches }: GroupAccess, gate: Up
   const connection = gated(base, gate);
   const kv = new Kv(connection);
   const cache = NearCache.open.bind(NearCache, connection, kv, watches);
-  return { connection, kv, watches, cache, whenUsable: (options) => gate.pass(options) };
+  return { connection, kv, watches, cache, gate };
 }

@@ -121,8 +121,8 @@ export class Mover {
     const { connection, layout } = this.#access;
     const { environment } = connection;
     const hasCall = entries.some(({ kind }) => kind === 'call');
-    const errorLease = hasCall ? await this.send(() => this.#expiry.lease(RESULT_SECONDS)) : 0n;
-    const converting = { layout, errorLease, wallMs: wallMs(environment), uniqueId: uniqueId(environment) };
+    const resultLease = hasCall ? await this.send(() => this.#expiry.lease(RESULT_SECONDS)) : 0n;
+    const converting = { layout, resultLease, wallMs: wallMs(environment), uniqueId: uniqueId(environment) };
     const { ops, earliest } = convert(converting, entries, this.#earliest);
     const compare = entries.map(({ kv }) => when.modRevision(kv.key, '=', kv.modRevision));
     // The server counts the new keys against a quota without subtracting the old ones.
