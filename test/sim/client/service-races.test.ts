@@ -105,7 +105,7 @@ it('a cell wakes for its held sends although the hold ends between two looks at 
       },
       after: (ms, action) =>
         inner.after(ms, () => {
-          if (ms > 9_900 && ms <= 10_000 && stepMs > 0) lagMs = 0.75;
+          if (ms > 9_000 && ms <= 10_000 && stepMs > 0) lagMs = 3;
           action();
         }),
     };
@@ -117,7 +117,7 @@ it('a cell wakes for its held sends although the hold ends between two looks at 
     );
     await log.send('a').note('held');
     await sleep(5_000);
-    [isRefusing, stepMs] = [false, 0.5];
+    [isRefusing, stepMs] = [false, 2];
     await sleep(15_000);
     expect(await log.at('a').texts()).toEqual(['held']);
   }));
