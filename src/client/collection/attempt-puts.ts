@@ -5,6 +5,7 @@ import { TXN_OPERATIONS_MAX } from '../base/limits.js';
 import { when } from '../kv/txn.js';
 import { type AttemptInternals, internalsOf } from '../stm/internals.js';
 import { isDenied } from '../stm/misuse.js';
+import { ONE_KEY } from '../stm/read-set.js';
 import type { StmAttempt } from '../stm/stm.js';
 
 /** A commit that cannot compare each replaced key compares this many, and a range of each collection for the others. */
@@ -118,7 +119,7 @@ export class PendingPuts {
 
   async #readInSpan(key: Uint8Array, prefix: string): Promise<Uint8Array | undefined> {
     const { kv, options } = this.#attempt;
-    const { kvs, header } = await kv.range(key, Buffer.concat([key, Buffer.of(0)]), options);
+    const { kvs, header } = await kv.range(key, ONE_KEY, options);
     const span = this.#spans.getOrInsertComputed(
       prefix,
       (): Span => ({ names: [], revision: Number.POSITIVE_INFINITY }),

@@ -9,6 +9,9 @@ import { when } from '../kv/txn.js';
 
 export type Read = Pick<KeyValue, 'value' | 'modRevision' | 'lease'>;
 
+/** As the end of a range, it selects one key. Unlike `get`, `range` also returns the revision of the read. */
+export const ONE_KEY: Uint8Array = Buffer.of();
+
 /** Keys are given as their `nameOf`. A key that has been read and does not exist has the entry undefined. */
 export class ReadSet {
   readonly #kv: Pick<Kv, 'range'>;
@@ -68,7 +71,7 @@ export class ReadSet {
     const { timeoutMs = ofAttempt.timeoutMs } = own;
     const revision = this.#revision;
     const { kvs, header } = await withEither(ofAttempt.signal, own.signal, (signal) =>
-      this.#kv.range(key, Buffer.concat([key, Buffer.of(0)]), {
+      this.#kv.range(key, ONE_KEY, {
         ...(timeoutMs !== undefined && { timeoutMs }),
         ...(signal !== undefined && { signal }),
         revision,
