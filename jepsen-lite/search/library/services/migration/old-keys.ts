@@ -67,7 +67,7 @@ export class OldKeys {
       const { value, revision } = change;
       if (value === undefined) assert(!this.#unmoved.has(key), `revision ${revision} has lost ${change.key}`);
       // An old caller is told that its call has moved.
-      if (value === undefined || value.startsWith('{"error"')) return [];
+      if (value === undefined || (old?.prefix === 'results/act/' && !value.startsWith('{"value"'))) return [];
       this.#unmoved.set(key, value);
       return { ...change, key };
     });
