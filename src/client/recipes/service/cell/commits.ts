@@ -26,7 +26,6 @@ import type { Answer, Call } from './call.js';
 import { WAITING_CALLS_MAX } from './call-line.js';
 import type { Contents } from './contents.js';
 import { CrashGuard } from './crash-guard.js';
-import { Doubts } from './doubts.js';
 
 const CONFLICT_PAUSE_MS_MAX = 50;
 const SET_ASIDE_MS = 10_000;
@@ -55,7 +54,6 @@ export class CellCommits {
   readonly #backlog: Backlog;
   readonly #environment: ClientEnvironment;
   #pace: Pace = FULL_PACE;
-  #doubts: Doubts | undefined;
 
   constructor(lane: LaneAccess, backlog: Backlog, { attempts }: Contents) {
     this.crashes = new CrashGuard(lane, backlog.keys, attempts);
@@ -130,10 +128,9 @@ export class CellCommits {
   /** Records that a commit may have been applied. */
   #doubt({ calls, twins, wakeUp }: Batch, error: unknown): void {
     // etcd may have applied the commit that it refuses for lack of space, but it does not do so later.
-    if (!errors.noSpace.is(error)) {
-      this.#doubts ??= new Doubts();
-      this.#doubts.add(calls, this.#environment.nowMs());
-    }
+    const withResults = calls.filter(({ kind }) => kind !== 'timer');
+    if (!errors.noSpace.is(error))
+      this.#lane.doubts.add(this.#backlog.keys.cell, withResults, this.#environment.nowMs());
     if (wakeUp?.isScheduling === true) this.#lane.unsureCells.add(this.#backlog.keys.cell);
     for (const call of calls) {
       call.doubt();
@@ -142,7 +139,7 @@ export class CellCommits {
   }
 
   #isInDoubt(call: Call): boolean {
-    return this.#doubts?.has(call, this.#environment.nowMs()) === true;
+    return this.#lane.doubts.has(this.#backlog.keys.cell, call, this.#environment.nowMs());
   }
 
   /** Only a stored error stops a late commit, or a stored call with the same ID. */

@@ -1,4 +1,4 @@
-// The IDs of a cell whose commits have not been answered, and so may still be applied. Only a stored result stops them.
+// The IDs of a lane's calls whose commits have not been answered, and so may still be applied. Only a stored result stops them.
 
 import { RESULT_SECONDS } from '../stored/results.js';
 import type { Call } from './call.js';
@@ -7,21 +7,21 @@ import type { Call } from './call.js';
 const DOUBT_MS = 2 * RESULT_SECONDS * 1_000;
 
 export class Doubts {
-  /** By the calls' `METHOD/ID`, the earliest first. */
+  /** By `CELL/METHOD/ID`, the earliest first. */
   readonly #untilMs = new Map<string, number>();
 
-  add(calls: readonly Call[], nowMs: number): void {
+  add(cell: string, calls: readonly Call[], nowMs: number): void {
     for (const [name, untilMs] of this.#untilMs) {
       if (untilMs > nowMs) break;
       this.#untilMs.delete(name);
     }
-    for (const { name } of calls) {
+    for (const name of calls.map((call) => `${cell}/${call.name}`)) {
       this.#untilMs.delete(name);
       this.#untilMs.set(name, nowMs + DOUBT_MS);
     }
   }
 
-  has({ name }: Call, nowMs: number): boolean {
-    return nowMs < (this.#untilMs.get(name) ?? Number.NEGATIVE_INFINITY);
+  has(cell: string, { name }: Call, nowMs: number): boolean {
+    return nowMs < (this.#untilMs.get(`${cell}/${name}`) ?? Number.NEGATIVE_INFINITY);
   }
 }

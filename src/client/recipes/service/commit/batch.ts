@@ -168,8 +168,7 @@ export class Batch implements RunningCell {
     // The commit may store one of them again, and that one may come before the response.
     for (const name of this.wakeUp.ended) this.#backlog.wakeUps.delete(name);
     if (this.isEmpty) return 'committed';
-    const operations = this.#parts.map((part) => part.op);
-    this.#footprint = new Footprint(serving, keys, this, operations);
+    this.#footprint = new Footprint(serving, keys, this, this.#parts);
     for (const part of this.#parts) this.writes.include(() => part);
     const outcome = await this.#committer.commit();
     if (outcome === 'guardFailed') throw clientErrors.guardFailed();

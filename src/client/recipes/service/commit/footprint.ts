@@ -5,6 +5,7 @@ import { hasPrefix, nameOf, nameOfText } from '../../../base/bytes.js';
 import type { Connection } from '../../../connection/connection.js';
 import { isAbsoluteKey } from '../../../connection/guard.js';
 import type { OuterAttempt } from '../../../stm/internals.js';
+import type { StmPart } from '../../../stm/write-set.js';
 import type { Layout } from '../../ownership/layout.js';
 import type { CellKeys } from '../stored/keys.js';
 import { accessesOf } from './part-order.js';
@@ -31,7 +32,7 @@ export class Footprint {
     { connection, layout }: { readonly connection: Connection; readonly layout: Layout },
     keys: CellKeys,
     { reads, writes }: OuterAttempt,
-    parts: readonly RequestOpInit[],
+    parts: readonly StmPart[],
   ) {
     this.#lane = keys.lane.lane;
     this.#loaded = nameOfText(keys.loaded);
@@ -44,7 +45,7 @@ export class Footprint {
       if (rangeEnd === undefined) this.#add(nameOf(key), false);
       else this.hasRange ||= !nameOf(key).startsWith(this.#loaded) || !nameOf(rangeEnd).startsWith(this.#loaded);
     }
-    for (const part of parts) this.#addPart(part);
+    for (const { op, guard = [] } of parts) this.#addPart({ requestTxn: { compare: [guard].flat(), success: [op] } });
   }
 
   get staysInLane(): boolean {

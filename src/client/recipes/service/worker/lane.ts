@@ -10,6 +10,7 @@ import { WatchCompactedError, WatchRestoredError } from '../../../watch/watcher.
 import { laneOf } from '../../ownership/lanes.js';
 import type { OwnedResource } from '../../ownership/owned.js';
 import { Cell } from '../cell/cell.js';
+import { Doubts } from '../cell/doubts.js';
 import { byAge } from '../reads/memory.js';
 import type { Change } from '../stored/entry.js';
 import { CellKeys, type LaneKeys, laneKeysOf } from '../stored/keys.js';
@@ -24,12 +25,16 @@ import { WakeUps } from './wake-ups.js';
 const CHANGED_CELLS_MAX = 2 * PLACES_MAX;
 
 /** What lasts for a whole ownership, also if the watch has to begin again. */
-type Tenure = Pick<LaneAccess, 'began' | 'unsureCells'>;
+type Tenure = Pick<LaneAccess, 'began' | 'unsureCells' | 'doubts'>;
 
 /** Serves a lane until its ownership ends. It rejects if its watch or an assertion fails, and the lane is then acquired anew. */
 export async function serveLane(serving: Serving, lanes: Map<string, Lane>, resource: OwnedResource): Promise<void> {
   const { environment } = serving.connection;
-  const tenure = { began: { atMs: environment.nowMs(), wallMs: wallMs(environment) }, unsureCells: new Set<string>() };
+  const tenure = {
+    began: { atMs: environment.nowMs(), wallMs: wallMs(environment) },
+    unsureCells: new Set<string>(),
+    doubts: new Doubts(),
+  };
   while (!resource.signal.aborted) {
     const reason = await new Lane(serving, resource, tenure).run(lanes);
     const isOnlyCompacted = reason instanceof WatchCompactedError && !(reason instanceof WatchRestoredError);
@@ -45,6 +50,7 @@ export class Lane implements LaneAccess {
   readonly guard: CompareInit;
   readonly began: Tenure['began'];
   readonly unsureCells: Set<string>;
+  readonly doubts: Doubts;
   readonly watch: LaneWatch;
   readonly places: Places;
   readonly inContext = AsyncLocalStorage.snapshot();
@@ -60,7 +66,7 @@ export class Lane implements LaneAccess {
   /** The `nameOf` each prefix. */
   readonly #names: Pick<LaneKeys, 'calls' | 'sends' | 'cells' | 'due'>;
 
-  constructor(serving: Serving, resource: OwnedResource, { began, unsureCells }: Tenure) {
+  constructor(serving: Serving, resource: OwnedResource, { began, unsureCells, doubts }: Tenure) {
     const keys = laneKeysOf(serving.layout, resource.id);
     this.serving = serving;
     this.resource = resource;
@@ -68,6 +74,7 @@ export class Lane implements LaneAccess {
     this.guard = resource.guard();
     this.began = began;
     this.unsureCells = unsureCells;
+    this.doubts = doubts;
     this.watch = new LaneWatch(serving, keys, resource);
     this.places = new Places(serving.budget);
     const [calls, sends] = [nameOfText(keys.calls), nameOfText(keys.sends)];

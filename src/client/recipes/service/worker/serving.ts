@@ -4,6 +4,7 @@ import type { CompareInit } from '../../../../../proto/gen/rpc.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import type { OwnedResource } from '../../ownership/owned.js';
 import type { Call, FinishedCall } from '../cell/call.js';
+import type { Doubts } from '../cell/doubts.js';
 import type { SharedCommits } from '../commit/shared-commits.js';
 import type { Definition } from '../definition.js';
 import type { PlaceChecks } from '../method/misplaced.js';
@@ -48,6 +49,8 @@ export interface LaneAccess {
   readonly began: { readonly atMs: number; readonly wallMs: number };
   /** The cells for which a commit without a response may have changed the timers, or may still do so. */
   readonly unsureCells: Set<string>;
+  /** They outlast the cells, which may be unloaded meanwhile. */
+  readonly doubts: Doubts;
   readonly watch: LaneWatch;
   readonly places: Places;
   /** Drops a cell that has neither memory nor work, unless another object has taken its name since it was last dropped. */
