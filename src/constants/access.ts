@@ -40,7 +40,7 @@ export const accessLimits = {
    * minimums leave room for some hundred running jobs, and for the sessions of their workers.
    */
   quotaReserveFraction: fixed(0.1, CONTRACT),
-  quotaReserveKeysMin: fixed(512, CONTRACT),
+  quotaReserveKeysMin: fixed(1_024, CONTRACT),
   quotaReserveLeasesMin: fixed(64, CONTRACT),
   quotaReserveBytesMin: fixed(1 * MiB, CONTRACT),
   /** Callers that one limit tracks separately; beyond this, the oldest is evicted. */

@@ -13,7 +13,7 @@ export const QUOTAS = ['keys', 'bytes', 'historyBytes', 'leasesMax', 'store'] as
 export type Quota = (typeof QUOTAS)[number];
 
 /** The `--quota-backend-bytes` of a seed that fills the store. */
-export const STORE_BYTES = 400_000;
+export const STORE_BYTES = 1_000_000;
 /** The size of a value that fills a quota of bytes. */
 const BALLAST_BYTES = 50_000;
 /** The keys that one request adds against a quota of keys. */
