@@ -55,6 +55,11 @@ export class MisuseDetector {
     this.#writes = writes;
   }
 
+  /** Whether a read has found that the attempt needs a later snapshot. */
+  get hasLostSnapshot(): boolean {
+    return isRevisionMissing(this.#fatalRead?.error);
+  }
+
   /** Runs the attempt's function. Rejects if it has returned before its work was done. */
   async run<T>(environment: Pick<Connection['environment'], 'defer'>, action: () => Promise<T> | T): Promise<T> {
     try {

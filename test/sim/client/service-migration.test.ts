@@ -88,6 +88,29 @@ it('repeats an attempt whose snapshot is older than the migration', () =>
     expect(await reading).toBe('one');
   }));
 
+it('repeats a method of another service whose snapshot is older than the migration', () =>
+  inScene(async ({ client, process }) => {
+    await new OldProgram(client).put('a/stored/pages/1', 'one');
+    const { pages } = diaryOf(client).collections('a');
+    const hasRead = Promise.withResolvers<void>();
+    const reader = client.ownership.group('reader').service({
+      state: {},
+      methods: {
+        async read({ tx }) {
+          await tx.get('other');
+          hasRead.resolve();
+          // This value is missing in both snapshots, so no conflict repeats the call.
+          return (await pages.in(tx).get('2')) ?? (await pages.in(tx).get('1'));
+        },
+      },
+    });
+    await reader.serve({ onError: () => {} });
+    const reading = Promise.allSettled([reader.at('r').read()]);
+    await hasRead.promise;
+    await diaryOf((await process('worker')).client).serve();
+    expect(await reading).toEqual([{ status: 'fulfilled', value: 'one' }]);
+  }));
+
 it('moves the sends of an old caller if the caps leave room for one resource beside the lanes', () =>
   inScene(async ({ client, sleep }) => {
     const diary = diaryOf(client);

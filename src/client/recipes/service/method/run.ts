@@ -72,8 +72,6 @@ export class Run {
   hasTimedOut = false;
   /** The error of a read that has failed for an outage, or the timeout if a slow read has caused it. */
   outage: unknown;
-  /** The store no longer has the revision of one of its reads, which a new batch does not need. */
-  hasLostRevision = false;
   readonly #cell: RunningCell;
   readonly #environment: ClientEnvironment;
   #abort: AbortController | undefined;
@@ -82,6 +80,7 @@ export class Run {
   /** The beginning of each read that is in flight. */
   #reads: Map<object, number> | undefined;
   #longestReadMs = 0;
+  #hasMissedRevision = false;
   #checks: Map<string, Promise<Misplaced>> | undefined;
 
   constructor(cell: RunningCell, call: Call) {
@@ -103,6 +102,11 @@ export class Run {
     return this.#abort.signal;
   }
 
+  /** The store no longer has the revision of one of its reads, or a collection refuses it. A new batch does not need it. */
+  get hasLostRevision(): boolean {
+    return this.#hasMissedRevision || internalsOf(this.tx).misuse.hasLostSnapshot;
+  }
+
   /** Settles like `read`, and notes whether it has met an outage. A method that has set its own timeout expects that. */
   async awaitStore<T>(read: T | Promise<T>, hasOwnTimeout = false): Promise<T> {
     if (!types.isPromise(read)) return read;
@@ -113,7 +117,7 @@ export class Run {
       return await unlessAborted(read as Promise<T>, this.signal);
     } catch (error) {
       if (this.#stop === undefined && !hasOwnTimeout && isTransient(error)) this.outage = error;
-      this.hasLostRevision ||= isRevisionMissing(error);
+      this.#hasMissedRevision ||= isRevisionMissing(error);
       throw error;
     } finally {
       if (this.#reads.delete(read))
