@@ -10,6 +10,7 @@ import { track } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { cleanEnvironment } from '../support/harness/programs.js';
 import { until } from '../support/harness/wait.js';
+import { cellKeys } from '../support/service-keys.js';
 import { KVCTL, type Outcome, ResidentKvctl, requireKvctl, run } from './run.js';
 
 /** More than any default of --limit. */
@@ -152,16 +153,16 @@ test('--limit=0 prints all', async () => {
   expect((await json('ownership owners group --limit=0')).resources).toHaveLength(IDS.length);
   expect((await json('ownership status group --limit=0')).unowned).toHaveLength(IDS.length);
   expect((await json('saga list saga --limit=0')).sagas).toHaveLength(IDS.length);
-  for (const folder of ['state', 'calls'])
-    await Promise.all(IDS.map((id) => client.kv.put(`group/cell/owner/${folder}/name/${id}`, '{}')));
-  expect((await json('service state group cell --limit=0')).values).toHaveLength(IDS.length);
-  expect((await json('service waiting group cell --limit=0')).calls).toHaveLength(IDS.length);
+  const keys = cellKeys('service', 'cell');
+  for (const folder of [keys.state, keys.calls])
+    await Promise.all(IDS.map((id) => client.kv.put(`${folder}name/${id}`, '{}')));
+  expect((await json('service state service cell --limit=0')).values).toHaveLength(IDS.length);
+  expect((await json('service waiting service cell --limit=0')).calls).toHaveLength(IDS.length);
   for (const folder of ['sends', 'timers']) {
-    const dead = '{"method":"name","failed":true}';
-    await Promise.all(IDS.map((id) => client.kv.put(`group/cell/owner/${folder}/name/${id}`, dead)));
-    expect((await json(`service ${folder} group cell --limit=0`))[folder]).toHaveLength(IDS.length);
+    await Promise.all(IDS.map((id) => client.kv.put(`${keys.dead}${folder}/name/${id}`, '{"method":"name"}')));
+    expect((await json(`service ${folder} service cell --limit=0`))[folder]).toHaveLength(IDS.length);
   }
-  expect((await json('service dead group cell --limit=0')).dead_letters).toHaveLength(2 * IDS.length);
+  expect((await json('service dead service cell --limit=0')).dead_letters).toHaveLength(2 * IDS.length);
   expect((await json('queue dead queue --limit=0')).dead_letters).toHaveLength(1);
 });
 
