@@ -182,7 +182,7 @@ export const servicesMutants: readonly Mutant[] = [
     'A query of a large state does not wait for its copy to catch up: it misses an acknowledged call.',
     { file: `${FOLDER}/reads/queries.ts`, find: 'caughtUp(revision, ', replace: 'caughtUp(0, ' },
   ),
-  mutant('query-passes-migration', 'A query does not wait for the migration: it finds a cell of 0.6.0 empty.', {
+  mutant('query-passes-migration', 'A query does not wait for the migration: it finds a cell with old keys empty.', {
     file: `${FOLDER}/reads/queries.ts`,
     find: 'await this.#access.upgrade.pass(remaining());',
     replace: '',
