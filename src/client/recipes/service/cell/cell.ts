@@ -56,7 +56,13 @@ export class Cell implements Resident {
     const before = this.heapBytes;
     this.heapBytes = this.backlog.heapBytes;
     budget.resize(this.heapBytes - before);
-    if (before === 0 && this.heapBytes > 0 && !this.#hasPlace) budget.rest(this);
+    if (before === 0 && !this.#hasPlace) this.#rest();
+  }
+
+  /** A cell of a lane that has ended must not enter the budget, whose timer would then keep the process alive. */
+  #rest(): void {
+    const { serving, watch } = this.#lane;
+    if (this.heapBytes > 0 && !watch.signal.aborted) serving.budget.rest(this);
   }
 
   unload(): void {
@@ -76,7 +82,7 @@ export class Cell implements Resident {
   recent(): Memory | Promise<Memory> {
     const { contents } = this.backlog;
     if (contents === undefined) return this.#lane.inContext(() => this.#loadForPeek());
-    if (!this.#hasPlace) this.#lane.serving.budget.rest(this);
+    if (!this.#hasPlace) this.#rest();
     return contents.memory;
   }
 
@@ -188,7 +194,7 @@ export class Cell implements Resident {
   #leavePlace(): void {
     if (!this.#hasPlace) return;
     this.#hasPlace = false;
-    if (this.heapBytes > 0) this.#lane.serving.budget.rest(this);
+    this.#rest();
     this.#lane.places.leave();
   }
 

@@ -84,7 +84,7 @@ export class LaneWatch {
       });
       watch.wantsProgress = () => false;
       for await (const { events, revision } of watch) {
-        if (events.length === 0) continue;
+        if (events.length === 0 || this.signal.aborted) continue;
         for (const { type, kv } of events) {
           if (kv === undefined) continue;
           const { modRevision } = kv;
