@@ -257,14 +257,14 @@ it('works at a full quota, and stops with a clear error if its reserve is used u
     const old = new OldProgram(client);
     const limitKeys = (keys: number): Promise<unknown> =>
       client.call(LimitsService.set, { limit: { name: 'diary', prefix: Buffer.from('diary/'), keys } }, 'write');
-    const cells = Array.from({ length: 200 }, (_, i) => `cell-${i}`);
+    const cells = Array.from({ length: 400 }, (_, i) => `cell-${i}`);
     // The wake-up of each cell adds two keys, which the reserve cannot hold for all of them.
     await Promise.all(cells.map((cell) => old.put(`${cell}/owner/timers/far`, { method: 'note', dueMs: DISTANT_MS })));
-    await limitKeys(200);
+    await limitKeys(400);
     const diary = diaryOf(client);
     await expect(diary.serve()).rejects.toMatchObject(failure(Code.resourceExhausted, 'continues when a worker tries'));
-    expect((await keysOfCells(client)).length).toBeLessThan(100);
-    await limitKeys(400);
+    expect((await keysOfCells(client)).length).toBeLessThan(200);
+    await limitKeys(800);
     await diary.serve();
     expect(await keysOfCells(client)).toEqual([]);
   }));
