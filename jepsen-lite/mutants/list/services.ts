@@ -159,8 +159,8 @@ export const servicesMutants: readonly Mutant[] = [
   }),
   mutant('sends-out-of-order', 'The stamps of the sends of one commit fall: a backlog runs in another order.', {
     file: `${FOLDER}/method/outgoing.ts`,
-    find: 'stampOf(watch.revision, serving.nextOrder()',
-    replace: 'stampOf(watch.revision, 2 ** 32 - serving.nextOrder()',
+    find: 'stampOf(revision, serving.nextOrder()',
+    replace: 'stampOf(revision, 2 ** 32 - serving.nextOrder()',
   }),
   mutant(
     'send-passes-backlog',

@@ -3,9 +3,9 @@
 import { describe, expect, it } from 'vitest';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
 import type { Client } from '../../../src/client/index.js';
-import { PLACES_MAX } from '../../../src/client/recipes/service/worker/places.js';
+import { PLACES_MAX, PLACES_MIN } from '../../../src/client/recipes/service/worker/places.js';
 import { isQuotaFull } from '../../../src/errors.js';
-import { cellKeys, cellsInLaneOf } from '../../support/service-keys.js';
+import { cellKeys, cellOutsideLanesOf, cellsInLaneOf } from '../../support/service-keys.js';
 import { inScene } from './recipe-scene.js';
 import { type Log, logOf, numbered, QUIET, startWorker, textsOf } from './service-log.js';
 
@@ -101,9 +101,51 @@ describe('a backlog that is longer than the window', () => {
         LONG,
       ]);
     }));
+
+  it('lets other sends and calls have their turn while a cell that changes no state keeps it growing', () =>
+    inScene(async (scene) => {
+      const log = logOf(scene.client);
+      const { worker } = await startWorker(scene, 'worker', { during: () => scene.sleep(10) });
+      await scene.sleep(5_000);
+      const sender = cellOutsideLanesOf('a');
+      let ids = 0;
+      const forward = (length: number): Promise<unknown> =>
+        worker.handle(sender, 'forward', { to: 'a', texts: numbered('', length) }, { id: String(ids++) });
+      for (let i = 0; i < 4; i++) await forward(100);
+      await log.send('a').note('other');
+      let isOver = false;
+      const grow = async (): Promise<void> => {
+        for (; !isOver; await scene.sleep(85)) await forward(10);
+      };
+      const call = log.at('a').noted();
+      const end = (): void => {
+        isOver = true;
+      };
+      await Promise.all([call.finally(end), grow()]);
+      expect((await log.at('a').texts()).indexOf('other')).toBe(400);
+    }));
 });
 
 describe('a backlog in some cells', () => {
+  it('runs few of them at a time once those that work exceed the budget', () =>
+    inScene(async (scene) => {
+      const log = logOf(scene.client);
+      const cells = cellsInLaneOf('a', 2 * PLACES_MAX);
+      await Promise.all(cells.map((cell) => log.send(cell).note('send')));
+      let running = 0;
+      const counts: number[] = [];
+      const during = async (): Promise<void> => {
+        counts.push(++running);
+        await scene.sleep(50);
+        running--;
+      };
+      await startWorker(scene, 'worker', { during, memoryBytes: 1 });
+      await scene.sleep(5_000);
+      expect(counts).toHaveLength(cells.length);
+      // The first cells get their places before their size is known.
+      expect(Math.max(...counts.slice(PLACES_MAX))).toBeLessThanOrEqual(2 * PLACES_MIN);
+    }));
+
   it('delays neither the calls nor the sends and timers of others in their lane', () =>
     inScene(async (scene) => {
       const log = logOf(scene.client);
@@ -190,6 +232,28 @@ describe('a second crash during a backlog', () => {
       const noted = await Promise.all(cells.map((cell) => log.at(cell).noted(undefined, { timeoutMs: 5_000 })));
       expect(noted).toEqual(cells.map(() => texts.length));
       expect(await textsOf(log, cells)).toEqual(cells.map(() => texts));
+    }));
+
+  it('delays no other cell although the suspects outnumber the places of its lane', () =>
+    inScene(async (scene) => {
+      const log = logOf(scene.client);
+      const cells = cellsInLaneOf('a', PLACES_MAX + 10);
+      await Promise.all(cells.map((cell) => log.send(cell).note('suspect')));
+      const { client } = await startWorker(scene, 'killed', { during: () => new Promise(() => {}) });
+      await scene.sleep(3_000);
+      client.close();
+      await scene.sleep(3_000);
+      let [running, runningMax] = [0, 0];
+      const during = async (): Promise<void> => {
+        runningMax = Math.max(runningMax, ++running);
+        await scene.sleep(200);
+        running--;
+      };
+      await startWorker(scene, 'next', { during });
+      await scene.sleep(500);
+      await log.at('a').noted(undefined, { timeoutMs: 150 });
+      await scene.sleep(20_000);
+      expect([await textsOf(log, cells), runningMax]).toEqual([cells.map(() => ['suspect']), 1]);
     }));
 
   it('makes a dead letter of the guilty send only', () =>

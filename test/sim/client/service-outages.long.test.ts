@@ -94,24 +94,29 @@ for (const method of ['readAndNote', 'deleteAndNote'] as const)
     },
   );
 
-regionsTest('more cells than places wait for a lost partition, and the others go on', LOSABLE, async (scene) => {
-  const { world, network } = scene.cluster;
-  const log = logOf(await placeInEu(scene));
-  const worker = await scene.wait(log.serve(QUIET));
-  await scene.wait(log.at('a').noted());
-  scene.cutOff('eu');
-  await world.advance(5_000);
-  const cells = cellsInLaneOf('a', 2 * PLACES_MAX);
-  await scene.wait(Promise.all(cells.map((cell) => log.send(cell).readAndNote({ key: FAR, text: 'read' }))));
-  for (let i = 0; i < 20; i++) {
-    await scene.wait(log.at('a').noted(undefined, { timeoutMs: 2_000 }));
-    await world.advance(1_000);
-  }
-  network.healAll();
-  await world.advance(30_000);
-  expect(await scene.wait(textsOf(log, cells))).toEqual(cells.map(() => ['read']));
-  await scene.wait(worker.close());
-});
+for (const method of ['readAndNote', 'deleteAndNote'] as const)
+  regionsTest(
+    `more cells than places wait for a lost partition in ${method}, and the others go on`,
+    LOSABLE,
+    async (scene) => {
+      const { world, network } = scene.cluster;
+      const log = logOf(await placeInEu(scene));
+      const worker = await scene.wait(log.serve(QUIET));
+      await scene.wait(log.at('a').noted());
+      scene.cutOff('eu');
+      await world.advance(5_000);
+      const cells = cellsInLaneOf('a', 2 * PLACES_MAX);
+      await scene.wait(Promise.all(cells.map((cell) => log.send(cell)[method]({ key: FAR + cell, text: 'sent' }))));
+      for (let i = 0; i < 20; i++) {
+        await scene.wait(log.at('a').noted(undefined, { timeoutMs: 2_000 }));
+        await world.advance(1_000);
+      }
+      network.healAll();
+      await world.advance(30_000);
+      expect(await scene.wait(textsOf(log, cells))).toEqual(cells.map(() => ['sent']));
+      await scene.wait(worker.close());
+    },
+  );
 
 regionsTest('a lane in a lost partition delays only its cells', LOSABLE, async (scene) => {
   const { world, network } = scene.cluster;

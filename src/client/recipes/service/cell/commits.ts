@@ -188,6 +188,7 @@ export class CellCommits {
     const { keys } = this.#backlog;
     for (const { call, answer } of batch.completed) this.#answer(call, answer, batch.twins?.get(call));
     if (batch.wakeUp?.isScheduling === true) unsureCells.delete(keys.cell);
+    watch.committedRevision = Math.max(watch.committedRevision, batch.revision);
     if (watch.revision < batch.revision && batch.changesMemory) await watch.reached(batch.revision);
     return batch.isEmpty ? 'idle' : 'committed';
   }

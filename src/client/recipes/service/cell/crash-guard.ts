@@ -109,10 +109,14 @@ export class CrashGuard {
   /** Counts the attempt of a suspect, and calls `commit`, while the process runs no other suspect. */
   runAlone<T>(suspect: Call, commit: () => Promise<T>): Promise<T> {
     const suspects = suspectsByProcess.getOrInsertComputed(this.#environment, (environment) => new Serial(environment));
-    return suspects.run({ signal: this.#lane.watch.signal }, async () => {
+    const run = async (): Promise<T> => {
       await this.#count([suspect]);
       return commit();
-    });
+    };
+    const { watch, places } = this.#lane;
+    // The suspects may have all places of the lane.
+    const takePlaceBack = places.lend();
+    return suspects.run({ signal: watch.signal }, run).finally(takePlaceBack);
   }
 
   /** The process has survived the suspect, so a later owner must not hold this attempt against its ID. It never rejects. */

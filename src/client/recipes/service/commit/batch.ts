@@ -184,7 +184,10 @@ export class Batch implements RunningCell {
     const txn = { compare, success, failure, reserve: this.#reserve };
     this.comparisons = compare;
     const size = { footprint, bytes: this.writes.bytes };
-    return this.lane.serving.commits.send(this.lane.keys, txn, size, isStalled ? { timeoutMs: stalledMs } : {});
+    const { serving, keys, places } = this.lane;
+    const response = serving.commits.send(keys, txn, size, isStalled ? { timeoutMs: stalledMs } : {});
+    // It may need a partition that is unavailable, and that the lane's other cells do not need.
+    return footprint.staysInLane ? response : places.lendIfSlow(serving.connection.environment, response);
   }
 
   /** A read of a method. */

@@ -69,7 +69,9 @@ export class Outgoing {
   sendTo({ sends }: CellKeys, method: string, input: unknown): void {
     const { serving, watch } = this.#cell.lane;
     const value = encodeNewSend({ input, ...this.#run.trace });
-    const stamp = stampOf(watch.revision, serving.nextOrder(), uniqueId(serving.connection.environment));
+    // Sends that keep an old revision would pass all others of a backlog, and the calls that wait for those.
+    const revision = Math.max(watch.revision, watch.committedRevision);
+    const stamp = stampOf(revision, serving.nextOrder(), uniqueId(serving.connection.environment));
     this.#write(nameOfText(`${sends}${stamp}/${method}`), value);
   }
 

@@ -14,6 +14,7 @@ import type { Schedule } from '../cell/schedule.js';
 import type { Memory } from '../reads/memory.js';
 import type { CellKeys } from '../stored/keys.js';
 import { encodeValue } from '../stored/results.js';
+import { SLOW_MS } from '../worker/places.js';
 import type { LaneAccess } from '../worker/serving.js';
 import { type Misplaced, NONE_MISPLACED } from './misplaced.js';
 import { withoutDirectWrites } from './scope.js';
@@ -21,8 +22,6 @@ import { type Size, StateUse } from './state-use.js';
 
 /** A run that times out after one read has taken this long, or half of its time, has met an outage. */
 const SLOW_READ_MS = 1_000;
-/** A run that takes longer no longer keeps other cells of its lane waiting for a place. */
-const SLOW_RUN_MS = 250;
 
 /** The cell as the runs of one batch see it. */
 export interface RunningCell extends OuterAttempt {
@@ -148,9 +147,9 @@ export class Run {
       let takePlaceBack: (() => void) | undefined;
       const slowDown = (): void => {
         takePlaceBack = places.lend();
-        timer = this.#environment.after(leftMs - SLOW_RUN_MS, timeOut);
+        timer = this.#environment.after(leftMs - SLOW_MS, timeOut);
       };
-      let timer = this.#environment.after(Math.min(leftMs, SLOW_RUN_MS), leftMs > SLOW_RUN_MS ? slowDown : timeOut);
+      let timer = this.#environment.after(Math.min(leftMs, SLOW_MS), leftMs > SLOW_MS ? slowDown : timeOut);
       const stopListening = whenAborted(watch.signal, () => stop(watch.signal.reason));
       const end = (): void => {
         timer.cancel();

@@ -7,6 +7,8 @@ export const MEMORY_BYTES_DEFAULT = 64 * 2 ** 20;
 const IDLE_MS = 120_000;
 
 export interface Resident {
+  /** Its share of the budget. */
+  readonly heapBytes: number;
   /** Frees its memory, and calls `resize`. */
   unload(): void;
 }
@@ -28,7 +30,14 @@ export class Budget {
 
   /** Whether the cells that work exceed it by themselves. */
   get isExceeded(): boolean {
-    return this.#bytes > this.#bytesMax && this.#resting.size === 0;
+    let excess = this.#bytes - this.#bytesMax;
+    if (excess <= 0) return false;
+    // A cell that has just left its place is not unloaded yet.
+    for (const { heapBytes } of this.#resting.keys()) {
+      excess -= heapBytes;
+      if (excess <= 0) return false;
+    }
+    return true;
   }
 
   resize(growth: number): void {

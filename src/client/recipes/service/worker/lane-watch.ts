@@ -37,6 +37,8 @@ interface Waiter {
 export class LaneWatch {
   /** All changes up to this revision have been delivered. */
   revision = 0;
+  /** That of the latest commit of the lane's cells. The watch does not see one that changes none of its keys. */
+  committedRevision = 0;
   /** The owner key has changed, which the ownership is about to learn. */
   hasLostLane = false;
   readonly #serving: Serving;

@@ -1,18 +1,23 @@
 // Limits the cells of one lane that work at the same time. Each lane has its own places, so those of an unavailable partition
 // cannot take them all.
 
+import type { ClientEnvironment } from '../../../base/environment.js';
 import type { Budget } from './budget.js';
 
 export const PLACES_MAX = 64;
 /** While the worker's budget is exceeded. */
-const PLACES_MIN = 4;
-/** So many cells whose methods are slow let others have their places. */
+export const PLACES_MIN = 4;
+/** The size of a cell is known only after its load, so the number of those that work rises gradually once some have had to wait. */
+const ADMITTED_AT_ONCE_MAX = 2;
+/** A method or a commit that takes longer no longer keeps other cells of its lane waiting for a place. */
+export const SLOW_MS = 250;
+/** So many slow cells let others have their places. */
 export const SLOW_CELLS_MAX = 4 * PLACES_MAX;
 
 export class Places {
   readonly #budget: Budget;
   #taken = 0;
-  /** The cells with a place whose methods are slow. */
+  /** The cells that have lent their places. */
   #slow = 0;
   /** The cells that wait, in their order. */
   readonly #waiting = new Set<() => void>();
@@ -51,16 +56,29 @@ export class Places {
     this.#admit();
   }
 
-  /** Lends the place of a cell whose method is slow, until the returned function is called. */
+  /** Lends the place of a slow cell, until the returned function is called. */
   lend(): () => void {
     this.#slow++;
     this.#admit();
     return () => void this.#slow--;
   }
 
+  /** Settles like `wait`, and lends a cell's place if that is slow. */
+  lendIfSlow<T>(environment: ClientEnvironment, wait: Promise<T>): Promise<T> {
+    let takeBack: (() => void) | undefined;
+    const timer = environment.after(SLOW_MS, () => {
+      takeBack = this.lend();
+    });
+    return wait.finally(() => {
+      timer.cancel();
+      takeBack?.();
+    });
+  }
+
   #admit(): void {
+    let left = ADMITTED_AT_ONCE_MAX;
     for (const admit of this.#waiting) {
-      if (!this.#hasFree) return;
+      if (left-- === 0 || !this.#hasFree) return;
       this.#waiting.delete(admit);
       this.#taken++;
       admit();
