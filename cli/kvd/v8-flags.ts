@@ -52,9 +52,16 @@ const NO_PARALLEL_PAUSES = ['--no-parallel-scavenge', '--no-parallel-compaction'
  */
 const NO_CONCURRENT_SWEEPING = ['--no-concurrent-sweeping', '--no-concurrent-array-buffer-sweeping'];
 
+/**
+ * During a burst, most objects of the requests outlive a young collection. V8 would conclude that their literals always do, and from then
+ * on allocate those in the old generation, where they keep all that they refer to from dying young.
+ */
+const NO_PRETENURING = '--no-allocation-site-pretenuring';
+
 /** Returns the V8 flags for garbage collection. */
 export const flagsFor = (share: number, cores: number): readonly string[] => [
   HEAP_GROWTH,
+  NO_PRETENURING,
   ...(isCpuScarce(share, cores) ? NO_PARALLEL_PAUSES : []),
   ...(share < 1 ? NO_CONCURRENT_SWEEPING : []),
 ];

@@ -13,6 +13,8 @@ export const nameOf = (key: Uint8Array): string => (Buffer.isBuffer(key) ? key :
 
 const NOT_ASCII = /[^\0-\x7f]/;
 
+export const isAsciiText = (text: string): boolean => !NOT_ASCII.test(text);
+
 /** The `nameOf` a key that is given as well-formed text. */
 export const nameOfText = (key: string): string => (NOT_ASCII.test(key) ? Buffer.from(key).toString('latin1') : key);
 

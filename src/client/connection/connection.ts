@@ -259,7 +259,8 @@ export class EndpointsConnection implements OwnConnection {
         remaining,
         uncertain,
       );
-      return messageWithToJson(method.response, method.response.decode(response));
+      const decoded = method.response.decode(response);
+      return options.isRaw === true ? decoded : messageWithToJson(method.response, decoded);
     } catch (error) {
       // After an attempt with an unknown outcome, the failure of a later attempt does not prove that nothing was
       // written.

@@ -219,7 +219,8 @@ export class NamespacedConnection implements Connection {
     const { toServer = identity, fromServer = identity } = this.#translations.get(method.path) ?? {};
     const response = await this.#base.unary(method, toServer(request), kind, options, onUncertain);
     // The translation copies key-values, and copies lack `toJSON`.
-    return messageWithToJson(method.response, fromServer(response));
+    const translated = fromServer(response);
+    return options?.isRaw === true ? translated : messageWithToJson(method.response, translated);
   }
 
   async stream<Req, ReqInit, Res, ResInit>(
@@ -228,8 +229,10 @@ export class NamespacedConnection implements Connection {
     signal?: AbortSignal,
   ): Promise<ClientStream<ReqInit>> {
     const { toServer = identity, fromServer = identity } = this.#translations.get(method.path) ?? {};
-    const onMessage = (message: Res): void =>
-      handlers.onMessage(messageWithToJson(method.response, fromServer(message)));
+    const onMessage = (message: Res): void => {
+      const translated = fromServer(message);
+      handlers.onMessage(handlers.isRaw === true ? translated : messageWithToJson(method.response, translated));
+    };
     const stream = await this.#base.stream(method, { ...handlers, onMessage }, signal);
     return { ...stream, send: (request) => stream.send(toServer(request)) };
   }

@@ -157,6 +157,8 @@ export interface UnaryOptions extends WriteOptions {
    * @internal
    */
   readonly runsLong?: boolean | undefined;
+  /** The response gets no `toJSON`, because no program sees it. @internal */
+  readonly isRaw?: boolean | undefined;
   /** The endpoint of the first attempt. @internal */
   readonly endpoint?: Endpoint | undefined;
   /** Receives the endpoint of the latest attempt. @internal */

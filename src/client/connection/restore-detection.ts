@@ -164,7 +164,7 @@ class RestoreDetection implements Connection {
       handlers.onEnd(error);
     };
     const metadata = asked.name === undefined ? undefined : { [INCARNATION]: asked.name };
-    const stream = await this.#base.stream(method, { onMessage, onEnd }, signal, { metadata, route });
+    const stream = await this.#base.stream(method, { ...handlers, onMessage, onEnd }, signal, { metadata, route });
     // Asked ahead of the stream's first request, because the cluster may stop right after its first response.
     this.#learnId();
     const close = (): void => {

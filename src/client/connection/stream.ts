@@ -8,6 +8,8 @@ import type { Endpoint } from './endpoints.js';
 
 export interface StreamHandlers<Res> {
   readonly onMessage: (message: Res) => void;
+  /** The messages get no `toJSON`. @internal */
+  readonly isRaw?: boolean | undefined;
   /**
    * Called once when the stream ends, but not after `close`. The error is undefined if the server ended it normally.
    */
@@ -61,12 +63,12 @@ export function openStream<Req, ReqInit, Res, ResInit>(
     endpoint.succeeded();
     let message: Res;
     try {
-      message = messageWithToJson(method.response, method.response.decode(bytes));
+      message = method.response.decode(bytes);
     } catch (error) {
       end(clientErrors.malformedResponse(error));
       return;
     }
-    handlers.onMessage(message);
+    handlers.onMessage(handlers.isRaw === true ? message : messageWithToJson(method.response, message));
   };
   const call = endpoint.channel.stream(method.path, method.requestStream, { onMessage: receive, onEnd: end }, metadata);
   return {

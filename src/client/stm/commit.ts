@@ -8,7 +8,7 @@ import { inScope, type WriteScope } from '../connection/direct-writes.js';
 import type { CallOptions } from '../connection/options.js';
 import { KEY_AND_LEASE } from '../kv/keys-only.js';
 import type { Kv } from '../kv/kv.js';
-import { op, Txn, when } from '../kv/txn.js';
+import { Txn, when } from '../kv/txn.js';
 import { isDenied, type MisuseDetector } from './misuse.js';
 import type { ReadSet } from './read-set.js';
 import type { Included, StmPart, Write, WriteSet } from './write-set.js';
@@ -27,7 +27,7 @@ export function committedOrThrow(outcome: Outcome): boolean {
 }
 
 /** What a commit needs of its attempt. */
-interface Source {
+export interface CommitSource {
   readonly kv: Kv;
   readonly options: CallOptions;
   readonly guards: readonly CompareInit[];
@@ -47,14 +47,23 @@ export interface CommitRequest {
 export type SendCommit = (request: CommitRequest) => Promise<TxnResponse>;
 
 /** What one commit sends. It may take several requests, and none of them may include a later write. */
-interface Contents {
+class Contents {
   readonly writes: ReadonlyMap<string, Write>;
   readonly parts: readonly StmPart[];
   readonly guards: readonly CompareInit[];
+
+  constructor(writes: Contents['writes'], parts: Contents['parts'], guards: Contents['guards']) {
+    this.writes = writes;
+    this.parts = parts;
+    this.guards = guards;
+  }
 }
 
 /** The current lease of each of some keys, or 0n if a key has none or does not exist. */
 type LeasesByWrite = ReadonlyMap<Write, bigint>;
+
+const NONE: readonly never[] = [];
+const NO_LEASES: LeasesByWrite = new Map();
 
 /** Commits one attempt. */
 export class Committer {
@@ -63,14 +72,14 @@ export class Committer {
   /** Sees the direct writes of the functions that make the parts. */
   scopeOfParts: WriteScope | undefined;
   readonly #sendCommit: SendCommit | undefined;
-  readonly #source: Source;
+  readonly #source: CommitSource;
   /** Set once the commit has written. */
   #committedRevision: number | undefined;
   /** The error of a request that may have taken effect. */
   #unknownOutcome: RpcError | undefined;
 
   /** By default, it sends its transactions with the `kv` and the `options` of the source. */
-  constructor(source: Source, send?: SendCommit) {
+  constructor(source: CommitSource, send?: SendCommit) {
     this.#source = source;
     this.#sendCommit = send;
   }
@@ -87,19 +96,20 @@ export class Committer {
   /** Call it once, when the attempt's function has ended. After a rejection, see `mayHaveWritten`. */
   async commit(): Promise<Outcome> {
     const { writes: writeSet, misuse } = this.#source;
-    const prepared = writeSet.included.map((part) => this.#prepare(part));
-    const parts = prepared.length === 0 ? [] : await Promise.all(prepared);
+    const { included } = writeSet;
+    const parts = included.length === 0 ? NONE : await Promise.all(included.map((part) => this.#prepare(part)));
     // A validation may read a key again whose read has failed, but the function has not seen that value.
     misuse.fixWrites();
     for (const validate of writeSet.validations) await validate();
     const writes = new Map(writeSet.latest);
-    const guards = [...this.#source.guards, ...parts.flatMap(({ guard = [] }) => guard)];
+    const own = this.#source.guards;
+    const guards = parts.length === 0 ? own : [...own, ...parts.flatMap(({ guard = [] }) => guard)];
 
     if (writes.size === 0 && parts.length === 0) {
       // An attempt without writes cannot conflict, because all its reads saw one revision.
       return (await this.#guardsHold(guards)) ? 'committed' : 'guardFailed';
     }
-    if (await this.#write({ writes, parts, guards })) return 'committed';
+    if (await this.#write(new Contents(writes, parts, guards))) return 'committed';
     return (await this.#guardsHold(guards)) ? 'conflict' : 'guardFailed';
   }
 
@@ -114,16 +124,18 @@ export class Committer {
    * usual case needs no additional request.
    */
   async #write(contents: Contents): Promise<boolean> {
-    const unread = [...contents.writes].flatMap(([name, write]) =>
-      write.lease === undefined && !this.#source.reads.has(name) ? [write] : [],
-    );
+    const unread: Write[] = [];
+    contents.writes.forEach((write, name) => {
+      if (write.lease === undefined && !this.#source.reads.has(name)) unread.push(write);
+    });
+    if (unread.length === 0) return (await this.#send(contents, NO_LEASES, 'unverified')).succeeded;
     try {
       const first = await this.#send(contents, new Map(unread.map((write) => [write, 0n])), 'verified');
       if (first.succeeded || [...first.leases.values()].every((lease) => lease === 0n)) return first.succeeded;
       return (await this.#send(contents, first.leases, 'verified')).succeeded;
     } catch (error) {
       // The comparisons of leases can exceed the server's limit on operations, and they need permission to read.
-      if (unread.length === 0 || !(errors.tooManyOps.is(error) || isDenied(error))) throw error;
+      if (!(errors.tooManyOps.is(error) || isDenied(error))) throw error;
       return this.#writeUnverified(contents, unread);
     }
   }
@@ -155,27 +167,31 @@ export class Committer {
     assumed: LeasesByWrite,
     leasesAre: 'verified' | 'unverified',
   ): Promise<{ succeeded: boolean; leases: LeasesByWrite }> {
-    const { reads } = this.#source;
-    const verified = leasesAre === 'verified' ? [...assumed] : [];
-    const comparisons = [
-      ...reads.unchanged(),
-      ...verified.map(([{ key }, lease]) => when.lease(key, '=', lease)),
-      ...reads.expected.values(),
-      ...contents.guards,
-    ];
-    const ops = [...contents.writes].map(([name, write]) =>
-      operationOf(write, assumed.get(write) ?? reads.get(name)?.lease ?? 0n),
-    );
-    const failure = verified.map(([{ key }]) => ({ requestRange: { key, ...KEY_AND_LEASE } }));
-    const request = { compare: comparisons, writes: ops, parts: contents.parts.map((part) => part.op), failure };
-    const sent = this.#sendCommit?.(request) ?? this.#sendAlone(request);
-    const { succeeded, responses, header } = await sent.catch((error: RpcError) => {
+    const verified = leasesAre === 'verified' ? [...assumed] : NONE;
+    const { succeeded, responses, header } = await this.#start(contents, assumed, verified).catch((error: RpcError) => {
       if (!hadNoEffect(error)) this.#unknownOutcome = error;
       throw error;
     });
     if (succeeded) this.#onCommitted(contents, header?.revision ?? 0);
+    if (verified.length === 0) return { succeeded, leases: NO_LEASES };
     const leases = new Map(verified.map(([write], i) => [write, responses[i]?.responseRange?.kvs[0]?.lease ?? 0n]));
     return { succeeded, leases };
+  }
+
+  #start(contents: Contents, assumed: LeasesByWrite, verified: readonly [Write, bigint][]): Promise<TxnResponse> {
+    const { reads } = this.#source;
+    const compare = reads.unchanged(contents.writes);
+    for (const [{ key }, lease] of verified) compare.push(when.lease(key, '=', lease));
+    reads.expected.forEach((comparison) => void compare.push(comparison));
+    for (const guard of contents.guards) compare.push(guard);
+    const writes: RequestOpInit[] = [];
+    contents.writes.forEach((write, name) => {
+      const keepsLease = write.lease === undefined && (assumed.get(write) ?? reads.get(name)?.lease ?? 0n) !== 0n;
+      writes.push(operationOf(write, keepsLease));
+    });
+    const failure = verified.map(([{ key }]) => ({ requestRange: { key, ...KEY_AND_LEASE } }));
+    const request = { compare, writes, parts: contents.parts.map((part) => part.op), failure };
+    return this.#sendCommit?.(request) ?? this.#sendAlone(request);
   }
 
   #sendAlone({ compare, writes, parts, failure }: CommitRequest): Promise<TxnResponse> {
@@ -203,7 +219,5 @@ export class Committer {
   }
 }
 
-function operationOf({ key, value, lease }: Write, currentLease: bigint): RequestOpInit {
-  if (value === undefined) return op.delete(key);
-  return op.put(key, value, lease ? { lease } : { keepLease: lease === undefined && currentLease !== 0n });
-}
+const operationOf = ({ key, value, lease }: Write, ignoreLease: boolean): RequestOpInit =>
+  value === undefined ? { requestDeleteRange: { key } } : { requestPut: { key, value, lease, ignoreLease } };

@@ -32,7 +32,7 @@ export class AttemptInternals {
   readonly reads: ReadSet;
   readonly writes: WriteSet;
   readonly misuse: MisuseDetector;
-  readonly committer: Committer;
+  #committer: Committer | undefined;
   #connection: Connection | undefined;
   #directReads: DirectReads | undefined;
   /** The keys that the function has written after it had read them only with the client, by their `nameOf`. */
@@ -48,7 +48,12 @@ export class AttemptInternals {
     this.reads = outer?.reads ?? new ReadSet(kv);
     this.writes = new WriteSet(outer?.writes);
     this.misuse = new MisuseDetector(this.reads, this.writes);
-    this.committer = new Committer(this);
+  }
+
+  /** A nested attempt never needs one. */
+  get committer(): Committer {
+    this.#committer ??= new Committer(this);
+    return this.#committer;
   }
 
   /** Undefined until its function starts. */

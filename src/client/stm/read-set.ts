@@ -1,11 +1,11 @@
 // What an attempt has read: one snapshot of the store, and the comparisons with which its commit verifies that snapshot.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
-import type { CompareInit } from '../../../proto/gen/rpc.js';
+import { type CompareInit, CompareTarget } from '../../../proto/gen/rpc.js';
+import { keyOfName } from '../base/bytes.js';
 import { withEither } from '../base/cancellation.js';
 import type { CallOptions } from '../connection/options.js';
 import type { Kv } from '../kv/kv.js';
-import { when } from '../kv/txn.js';
 
 export type Read = Pick<KeyValue, 'value' | 'modRevision' | 'lease'>;
 
@@ -59,11 +59,14 @@ export class ReadSet {
     this.#expected.getOrInsertComputed(label, comparison);
   }
 
-  /** The comparisons that hold while no entry has changed. */
-  unchanged(): CompareInit[] {
-    return [...this.#entries].map(([name, read]) =>
-      when.modRevision(Buffer.from(name, 'latin1'), '=', read?.modRevision ?? 0),
-    );
+  /** The comparisons that hold while no entry has changed. `known` has the bytes of some of their keys. */
+  unchanged(known?: ReadonlyMap<string, { readonly key: Uint8Array }>): CompareInit[] {
+    const comparisons: CompareInit[] = [];
+    this.#entries.forEach((read, name) => {
+      const key = known?.get(name)?.key ?? keyOfName(name);
+      comparisons.push({ key, target: CompareTarget.MOD, modRevision: read?.modRevision ?? 0 });
+    });
+    return comparisons;
   }
 
   /** Adds the key's state in the snapshot. Calls may overlap. Either signal cancels it, and the timeout of `own` comes first. */

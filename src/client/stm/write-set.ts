@@ -34,7 +34,7 @@ export class WriteSet {
   readonly #included: Included[] = [];
   readonly #validations: (() => Promise<unknown>)[] = [];
   /** Invariant: it contains each key in `#latest` that keeps its lease and has not been read. */
-  readonly #unknownLeases = new Set<string>();
+  #unknownLeases: Set<string> | undefined;
   /** Invariant: the size of the keys and values in `#latest`. */
   #bytes = 0;
 
@@ -71,8 +71,8 @@ export class WriteSet {
 
   set(name: string, write: Write): void {
     this.#bytes += bytesOf(write) - bytesOf(this.#latest.get(name));
-    if (write.lease === undefined) this.#unknownLeases.add(name);
-    else this.#unknownLeases.delete(name);
+    if (write.lease === undefined) this.#unknownLeases = (this.#unknownLeases ?? new Set<string>()).add(name);
+    else this.#unknownLeases?.delete(name);
     this.#latest.set(name, write);
   }
 
@@ -92,6 +92,7 @@ export class WriteSet {
 
   /** The number of puts that keep the lease of a key which has not been read. Each needs a comparison. */
   countUnknownLeases(reads: Pick<ReadSet, 'has'>): number {
+    if (this.#unknownLeases === undefined) return 0;
     for (const name of this.#unknownLeases) if (reads.has(name)) this.#unknownLeases.delete(name);
     return this.#unknownLeases.size;
   }

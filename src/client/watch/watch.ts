@@ -205,6 +205,7 @@ export class Watches {
     const opening = new AbortController();
     this.#opening = opening;
     const handlers = {
+      isRaw: true,
       onMessage: (response: WatchResponse) => this.#receive(response),
       onEnd: (error: unknown) => this.#lost(error ?? clientErrors.streamEnded()),
     };

@@ -1,9 +1,10 @@
 // The consumer's side of one watch. It yields whole revisions in order, without gaps or duplicates.
 
-import type { Event } from '../../../proto/gen/kv.js';
-import type { ResponseHeader, WatchCreateRequestInit, WatchResponse } from '../../../proto/gen/rpc.js';
+import { Event } from '../../../proto/gen/kv.js';
+import { ResponseHeader, type WatchCreateRequestInit, type WatchResponse } from '../../../proto/gen/rpc.js';
 import { Code, clientErrors, RpcError } from '../../errors.js';
 import { withCallerStack } from '../base/caller-stack.js';
+import { messageWithToJson } from '../base/json.js';
 import { quoted, type Sync, SyncTracker } from '../base/sync.js';
 
 /** The events of one or more whole revisions, in order. */
@@ -29,7 +30,7 @@ export class WatchCompactedError extends RpcError {
   constructor(compactRevision: number, header?: ResponseHeader) {
     super(Code.outOfRange, 'etcdserver: mvcc: required revision has been compacted');
     this.compactRevision = compactRevision;
-    this.header = header;
+    this.header = header && messageWithToJson(ResponseHeader, header);
   }
 }
 
@@ -99,6 +100,8 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   readonly ready: Promise<void> = this.#confirmed.promise;
   /** Whether it gets the responses to the stream's progress requests. A process with thousands of watches cannot wake them all. @internal */
   wantsProgress = (): boolean => true;
+  /** If it is set, it gets each batch as soon as that arrives, and the iteration yields none. It must not throw. @internal */
+  onBatch: ((batch: WatchBatch) => void) | undefined;
 
   /** @internal */
   constructor(owner: WatchOwner, request: WatchCreateRequestInit) {
@@ -149,10 +152,12 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     }
     this.#sync.set('current');
     if (response.created && response.events.length === 0) return false;
-    for (const event of response.events) this.#pieces.push(event);
-    if (response.fragment) return false;
-    const events = this.#pieces;
-    this.#pieces = [];
+    let { events } = response;
+    if (response.fragment || this.#pieces.length > 0) {
+      for (const event of events) this.#pieces.push(event);
+      if (response.fragment) return false;
+      events = this.#pieces.splice(0);
+    }
     this.#deliver(events, revision, response.header);
     return false;
   }
@@ -174,7 +179,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     this.#nextRevision = last + 1;
     // An event at or below that revision proves it wrong, and a later one replaces it.
     this.#idleUntil = 0;
-    this.#push({ revision: last, events: fresh, header }, sizeOf(fresh));
+    this.#push({ revision: last, events: fresh, header });
   }
 
   /**
@@ -186,13 +191,16 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   progressed(header: ResponseHeader | undefined): void {
     // The watch does not resume from this revision yet: see progress.ts.
     const revision = Math.max(header?.revision ?? 0, this.nextRevision - 1);
-    this.#push({ revision, events: [], header }, 0);
+    this.#push({ revision, events: [], header });
   }
 
-  #push(batch: WatchBatch, bytes: number): void {
+  #push(batch: WatchBatch): void {
+    if (this.onBatch !== undefined) return this.onBatch(batch);
+    if (batch.header !== undefined) messageWithToJson(ResponseHeader, batch.header);
+    for (const event of batch.events) messageWithToJson(Event, event);
     this.#queue.push(batch);
     this.#queuedEvents += batch.events.length + 1;
-    this.#queuedBytes += bytes;
+    this.#queuedBytes += sizeOf(batch.events);
     this.#wake();
     if (!this.#suspended && (this.#queuedEvents > QUEUED_EVENTS_MAX || this.#queuedBytes > QUEUED_BYTES_MAX)) {
       this.#suspended = true;

@@ -142,7 +142,7 @@ describe.each(SEEDS)('with seed %i', (seed) => {
     expect(longest(scene.delays)).toBeLessThan(21);
   });
 
-  it('sends a burst in one request, soon after its end', async () => {
+  it('sends a burst in one request', async () => {
     const scene = new Scene(seed);
     const bursts = 500;
     for (let i = 0; i < 35 * bursts; i++) {
@@ -151,7 +151,15 @@ describe.each(SEEDS)('with seed %i', (seed) => {
     }
     await scene.world.advance(20 * bursts);
     expect(scene.requests.length).toBeLessThan(1.4 * bursts);
-    expect(longest(scene.delays)).toBeLessThan(8);
+    expect(longest(scene.delays)).toBeLessThan(21);
+  });
+
+  it('keeps a gap between the requests of a steady load, also while it measures the rate again', async () => {
+    const scene = new Scene(seed);
+    await scene.openLoop(1_000, 40_000);
+    const sentMs = scene.requests.map((request) => request.sentMs).filter((ms) => ms > 8_000);
+    const spans = sentMs.slice(40).map((ms, i) => ms - (sentMs[i] as number));
+    expect(Math.min(...spans)).toBeGreaterThan(350);
   });
 
   it('follows a load that changes its kind', async () => {

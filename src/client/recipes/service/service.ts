@@ -46,11 +46,14 @@ export type CellSender<M> = {
 export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unknown> {
   readonly #calling: SharedGroup;
   readonly #definition: Definition;
+  /** Copying an object is much faster than building one. */
+  readonly #methodNames: object;
 
   /** @internal */
   constructor(access: GroupAccess, closed: AbortSignal, definition: Definition) {
     this.#calling = sharedGroupOf(access, closed);
     this.#definition = definition;
+    this.#methodNames = Object.fromEntries(definition.methods);
   }
 
   /**
@@ -77,11 +80,11 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
    */
   send(cell: string): CellSender<M> {
     check('cell', cell, cellName);
-    const methods = [...this.#definition.methods.keys()].map((method) => [
-      method,
-      (input: unknown, options?: ServiceCallOptions) => refusalOfCall() ?? this.#send(cell, method, input, options),
-    ]);
-    return Object.fromEntries(methods);
+    const methods: Record<string, unknown> = { ...this.#methodNames };
+    for (const method of this.#definition.methods.keys())
+      methods[method] = (input: unknown, options?: ServiceCallOptions) =>
+        refusalOfCall() ?? this.#send(cell, method, input, options);
+    return methods as CellSender<M>;
   }
 
   /**

@@ -3,6 +3,7 @@
 import type { CollectionAccess } from '../../collection/collection.js';
 import type { Connection } from '../../connection/connection.js';
 import type { GroupAccess } from '../ownership/context.js';
+import { Linger } from '../shared/linger.js';
 import { Caller, type Calling } from './caller/caller.js';
 import { Sender } from './caller/sender.js';
 import { gatedAccess, UpgradeGate } from './migration/upgrade.js';
@@ -24,7 +25,13 @@ const groupsByConnection = new WeakMap<Connection, Map<string, SharedGroup>>();
 
 function createGroup(access: GroupAccess, closed: AbortSignal): SharedGroup {
   const expiry = new Expiry(access.connection, access.layout.group);
-  const calling: Calling = { ...access, closed, expiry, upgrade: new UpgradeGate(access) };
+  const calling: Calling = {
+    ...access,
+    closed,
+    expiry,
+    linger: new Linger(access.connection.environment),
+    upgrade: new UpgradeGate(access),
+  };
   const [reads, copies] = [laneReads(access), new Copies(access, closed)];
   const queries = new Queries(calling, copies, reads);
   const collectionAccess = gatedAccess(access, calling.upgrade);

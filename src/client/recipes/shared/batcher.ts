@@ -59,6 +59,7 @@ interface Batch<Item, Result> {
   /** What its calls have in common. Undefined if it takes no other call. */
   readonly group: string | undefined;
   readonly calls: Call<Item, Result>[];
+  readonly admits?: Admission<Item> | undefined;
   /** Whether it has waited for calls beyond its own tick. */
   isHeld?: boolean;
 }
@@ -66,22 +67,39 @@ interface Batch<Item, Result> {
 /** Sends one request, and resolves to a result for each item. */
 export type Send<Item, Result> = (items: readonly Item[], options: CallOptions) => Promise<readonly Result[]>;
 
+/** Decides for one batch whether an item may join those that it has admitted. It must admit the first. */
+export type Admission<Item> = (item: Item) => boolean;
+
+export interface BatchSharing<Item> {
+  /** Batchers that share it send in the same tick, which the server handles with one write to its log. */
+  readonly linger?: Linger;
+  /** An item that the open batch does not admit begins another. */
+  readonly newAdmission?: () => Admission<Item>;
+}
+
 export class Batcher<Item, Result> {
   readonly #environment: ClientEnvironment;
   readonly #send: Send<Item, Result>;
   readonly #rules: BatchRules;
   readonly #linger: Linger | undefined;
+  readonly #newAdmission: BatchSharing<Item>['newAdmission'];
   /** The batches that take more calls. Invariant: none has been sent, so a request starts after all its calls. */
   readonly #open = new Map<string | undefined, Batch<Item, Result>>();
   /** The batches whose tick has ended and that wait to be sent, each with the time from which its timeout counts. */
   readonly #due = new Map<Batch<Item, Result>, number>();
   #inFlight = 0;
 
-  constructor(environment: ClientEnvironment, send: Send<Item, Result>, rules = RULES_DEFAULT) {
+  constructor(
+    environment: ClientEnvironment,
+    send: Send<Item, Result>,
+    rules = RULES_DEFAULT,
+    { linger, newAdmission }: BatchSharing<Item> = {},
+  ) {
     this.#environment = environment;
     this.#send = send;
     this.#rules = rules;
-    this.#linger = rules.isPaced ? new Linger(environment) : undefined;
+    this.#linger = rules.isPaced ? (linger ?? new Linger(environment)) : undefined;
+    this.#newAdmission = newAdmission;
   }
 
   /** Settles as a request for `item` alone would. If that is a write of the program, call `admitDirectWrite` first. */
@@ -94,7 +112,7 @@ export class Batcher<Item, Result> {
         const timeout = options.timeoutMs && Math.ceil(options.timeoutMs / TIMEOUT_STEP_MS);
         const hasReserve = isUsingReserve();
         const group = sharing === 'alone' ? undefined : `${sharing} ${timeout} ${hasReserve}`;
-        this.#join(this.#batchOf(group), { item, options, hasReserve, resolve, reject });
+        this.#join(this.#batchOf(group, item), { item, options, hasReserve, resolve, reject });
       });
     } catch (error) {
       throw withCallerStack(error);
@@ -103,10 +121,11 @@ export class Batcher<Item, Result> {
     }
   }
 
-  #batchOf(group: string | undefined): Batch<Item, Result> {
+  #batchOf(group: string | undefined, item: Item): Batch<Item, Result> {
     const open = this.#open.get(group);
-    if (open !== undefined && open.calls.length < this.#rules.callsMax) return open;
-    const batch: Batch<Item, Result> = { group, calls: [] };
+    if (open !== undefined && open.calls.length < this.#rules.callsMax && open.admits?.(item) !== false) return open;
+    const batch: Batch<Item, Result> = { group, calls: [], admits: this.#newAdmission?.() };
+    batch.admits?.(item);
     if (group !== undefined) this.#open.set(group, batch);
     this.#environment.defer(() => this.#endTick(batch));
     return batch;

@@ -5,14 +5,14 @@ import { clientErrors, errors, type RpcError } from '../../../errors.js';
 import { NESTED_PER_TXN_MAX } from '../../base/limits.js';
 import type { Connection } from '../../connection/connection.js';
 import { resolveGuards } from '../../connection/guard.js';
-import type { CallOptions } from '../../connection/options.js';
+import type { CallOptions, UnaryOptions } from '../../connection/options.js';
 import { Batcher, type BatchRules, RULES_UNPACED } from './batcher.js';
 
 /** Sends a transaction that must not be applied twice. It is retried only where that cannot happen. */
 export const commitOnce = (
   connection: Connection,
   request: TxnRequestInit,
-  options: CallOptions,
+  options: UnaryOptions,
 ): Promise<TxnResponse> =>
   connection.unary(KVService.txn, resolveGuards(request), 'once', options).catch((error: RpcError) => {
     // A server may drop a large response before a retry fetches it. The caller then does not know which comparisons held.
@@ -36,7 +36,7 @@ export type Commits = Batcher<TxnRequestInit, TxnResponse>;
 export async function commitTogether(
   connection: Connection,
   requests: readonly TxnRequestInit[],
-  options: CallOptions,
+  options: UnaryOptions,
 ): Promise<TxnResponse[]> {
   if (requests.length === 1) return [await commitOnce(connection, requests[0] as TxnRequestInit, options)];
   const success = requests.map((requestTxn) => ({ requestTxn }));

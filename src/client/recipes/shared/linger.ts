@@ -1,26 +1,27 @@
-// Holds the batches of a batcher back while its pacer allows that. All of them share one wait, whatever their number.
+// Spaces the requests of one or more batchers while its pacer allows that. All held batches share one wait, and leave together.
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { ClientEnvironment, ClientTimer } from '../../base/environment.js';
 import { Pacer } from './pacer.js';
 
-const WAIT_MS_MAX = 20;
-/** A wait ends when no call has arrived for this long, so the end of a burst ends it. */
-const QUIET_MS = 5;
+/** The gap between two departures doubles with each useful wait, so callers that await their responses lose little to a trial. */
+const GAP_MS_MIN = 5;
+const GAP_MS_MAX = 20;
 /** Timers are no more exact than this. */
 const TIMER_MS_MIN = 1;
 
 interface Wait {
-  readonly endMs: number;
   /** The functions that send the held batches, oldest first. */
   readonly sends: (() => void)[];
-  timer?: ClientTimer;
+  readonly timer: ClientTimer;
 }
 
 export class Linger {
   readonly #environment: ClientEnvironment;
   readonly #pacer: Pacer;
   #wait: Wait | undefined;
+  #departedMs = Number.NEGATIVE_INFINITY;
+  #gapMs = GAP_MS_MIN;
   /** The calls that have joined a held batch. They also count for the next wait if `release` has cut theirs short. */
   #collected = 0;
 
@@ -37,42 +38,41 @@ export class Linger {
 
   /** Returns false if a batch must not wait. Otherwise it calls `send` at the end of the wait. */
   hold(send: () => void): boolean {
-    if (this.#wait === undefined) {
-      if (!this.#pacer.mayWait()) {
-        this.#collected = 0;
-        return false;
-      }
-      this.#wait = { endMs: this.#environment.nowMs() + WAIT_MS_MAX, sends: [] };
-      this.#checkAfter(this.#wait, QUIET_MS);
-    }
+    this.#wait ??= this.#begin();
     // Another caller may end the wait, and its async context, such as its use of the reserve, must not apply to this batch.
-    this.#wait.sends.push(AsyncLocalStorage.bind(send));
-    return true;
+    this.#wait?.sends.push(AsyncLocalStorage.bind(send));
+    return this.#wait !== undefined;
   }
 
-  /** Ends the wait, if there is one. */
+  #begin(): Wait | undefined {
+    const environment = this.#environment;
+    const pacer = this.#pacer;
+    const mayWait = pacer.mayWait() || pacer.isProven;
+    if (!pacer.isOnTrial) this.#gapMs = pacer.isProven ? GAP_MS_MAX / 2 : GAP_MS_MIN;
+    const leftMs = this.#departedMs + this.#gapMs - environment.nowMs();
+    if (!mayWait || leftMs < TIMER_MS_MIN) {
+      this.#collected = 0;
+      return undefined;
+    }
+    const end = (): void => {
+      if (wait !== this.#wait) return;
+      this.release();
+      this.#collected = 0;
+    };
+    // Timers run before the tick's I/O, which may bring more calls.
+    const wait: Wait = { sends: [], timer: environment.after(Math.round(leftMs), () => environment.defer(end)) };
+    return wait;
+  }
+
+  /** Ends the wait, if there is one. Call it also before a batch leaves that has not been held. */
   release(): void {
     const wait = this.#wait;
+    this.#departedMs = this.#environment.nowMs();
     if (wait === undefined) return;
     this.#wait = undefined;
-    wait.timer?.cancel();
+    wait.timer.cancel();
     this.#pacer.waited(this.#collected);
+    this.#gapMs = Math.min(GAP_MS_MAX, 2 * this.#gapMs);
     for (const send of wait.sends) send();
-  }
-
-  #checkAfter(wait: Wait, delayMs: number): void {
-    // Timers run before the tick's I/O, which may bring more calls.
-    wait.timer = this.#environment.after(delayMs, () => this.#environment.defer(() => this.#check(wait)));
-  }
-
-  #check(wait: Wait): void {
-    if (wait !== this.#wait) return;
-    const leftMs = Math.min(wait.endMs, this.#pacer.arrivedMs + QUIET_MS) - this.#environment.nowMs();
-    if (leftMs >= TIMER_MS_MIN) {
-      this.#checkAfter(wait, Math.round(leftMs));
-      return;
-    }
-    this.release();
-    this.#collected = 0;
   }
 }

@@ -49,16 +49,23 @@ export class Pacer {
     this.#environment = environment;
   }
 
-  /** The time of the latest arrival. */
-  get arrivedMs(): number {
-    return this.#arrivedMs;
+  get isOnTrial(): boolean {
+    return this.#trial !== undefined;
+  }
+
+  /** Whether the latest trials have succeeded. The rate may then be measured with shorter waits, because none would overload the server. */
+  get isProven(): boolean {
+    return this.#level > 0 && this.#isConcurrent;
   }
 
   /** Notes `count` items. They overlap if they have arrived while earlier ones were in progress. */
   arrive(count: number, isOverlapping: boolean): void {
     const nowMs = this.#environment.nowMs();
     const hasIdled = nowMs - this.#arrivedMs > IDLE_MS;
-    if (hasIdled) this.#isConcurrent = false;
+    if (hasIdled) {
+      this.#isConcurrent = false;
+      this.#level = Math.min(0, this.#level);
+    }
     if (hasIdled || (this.#trial === undefined && nowMs - this.#sinceMs > MEASURE_MS_MAX))
       this.#begin(undefined, nowMs);
     this.#arrivedMs = nowMs;
@@ -85,9 +92,9 @@ export class Pacer {
   /** Notes the end of a wait, and how many items it has collected. */
   waited(collected: number): void {
     const trial = this.#trial;
+    this.#isConcurrent = collected >= COLLECTED_MIN;
     if (trial === undefined) return;
     const nowMs = this.#environment.nowMs();
-    this.#isConcurrent = collected >= COLLECTED_MIN;
     trial.uselessWaits = this.#isConcurrent ? 0 : trial.uselessWaits + 1;
     if (trial.uselessWaits < USELESS_WAITS_MAX && !this.#hasSlowed(trial, nowMs)) return;
     this.#level = Math.max(LEVEL_MIN, this.#level - 2);

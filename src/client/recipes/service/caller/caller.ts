@@ -12,6 +12,7 @@ import { op, when } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { backOff } from '../../shared/back-off.js';
 import { commitTogether } from '../../shared/commits.js';
+import type { Linger } from '../../shared/linger.js';
 import type { UpgradeGate } from '../migration/upgrade.js';
 import type { Expiry } from '../stored/expiry.js';
 import { hashOfInput, isOfOtherInput } from '../stored/input-hash.js';
@@ -31,6 +32,8 @@ export interface Calling extends GroupAccess {
   readonly expiry: Expiry;
   readonly closed: AbortSignal;
   readonly upgrade: UpgradeGate;
+  /** Lets calls and sends leave together. */
+  readonly linger: Linger;
 }
 
 /** What is known of a call's key. The states follow each other in this order. */
@@ -80,8 +83,9 @@ export class Caller {
     this.#results = new ResultWatches(calling);
     this.#submissions = new LaneBatcher(
       calling,
-      (requests, options) => commitTogether(connection, requests, options),
+      (requests, options) => commitTogether(connection, requests, { ...options, isRaw: true }),
       NESTED_PER_TXN_MAX,
+      calling,
     );
   }
 

@@ -77,7 +77,7 @@ export class Sender {
   constructor(calling: Calling) {
     this.#calling = calling;
     const store = (items: readonly Item[], options: CallOptions) => this.#store(items, options);
-    this.#batcher = new LaneBatcher(calling, store, NESTED_PER_TXN_MAX);
+    this.#batcher = new LaneBatcher(calling, store, NESTED_PER_TXN_MAX, calling);
   }
 
   /** Resolves when the send is stored, or when an earlier one with its ID and input exists or has succeeded. */
@@ -166,7 +166,7 @@ export class Sender {
     );
     const counted = items[Math.floor(environment.random() * Math.max(items.length, SENDS_PER_COUNT))];
     if (counted !== undefined) success.push(...countOps(counted.keys));
-    const { responses, header } = await commitOnce(connection, { success }, remaining());
+    const { responses, header } = await commitOnce(connection, { success }, { ...remaining(), isRaw: true });
     this.#learn(header?.revision);
     if (counted !== undefined) this.#counted(counted.keys, responses.slice(items.length));
     return items.map((_, i) => {

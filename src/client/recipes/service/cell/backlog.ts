@@ -122,6 +122,11 @@ export class Backlog {
     return kind === 'call' ? this.calls.stored(nameOfText(this.keys.calls + name)) : undefined;
   }
 
+  /** Whether a commit of the call's ID may still be applied. */
+  isInDoubt(call: Call): boolean {
+    return this.#lane.doubts.has(this.keys.cell, call, this.#environment.nowMs());
+  }
+
   /** Whether the call has neither been withdrawn, nor replaced or ended. */
   has(call: Call): boolean {
     const { source } = call;

@@ -23,6 +23,8 @@ export class Cell implements Resident {
   readonly backlog: Backlog;
   /** Its share of the worker's budget. */
   heapBytes = 0;
+  /** Set while its lane owes it a `review`. */
+  isChanged = false;
   readonly #lane: LaneAccess;
   readonly #environment: ClientEnvironment;
   /** Undefined until it has been loaded for a commit. */

@@ -39,13 +39,20 @@ const SET_ASIDE_MS = 10_000;
  */
 export type Progress = 'committed' | 'idle' | 'repeat' | 'backOff';
 
-/** A commit that has ended. */
-interface Commit {
+/** A commit that has ended. It is no object literal, for the reason that `Batch` gives. */
+class Commit {
   readonly batch: Batch;
   /** Those that the outcome concerns. */
   readonly calls: readonly Call[];
   readonly outcome: Outcome;
-  readonly error?: unknown;
+  readonly error: unknown;
+
+  constructor(batch: Batch, calls: readonly Call[], outcome: Outcome, error?: unknown) {
+    this.batch = batch;
+    this.calls = calls;
+    this.outcome = outcome;
+    this.error = error;
+  }
 }
 
 export class CellCommits {
@@ -102,26 +109,23 @@ export class CellCommits {
     const backlog = this.#backlog;
     const beganMs = this.#environment.nowMs();
     const batch = new Batch(this.#lane, backlog, contents, {
-      waiting,
       callsMax: this.#pace.callsMax,
       stalledMs: backlog.stalls.requestTimeoutMs(beganMs),
-      needsStoredError: (call) => this.#isInDoubt(call),
     });
     backlog.changed = [];
     try {
-      const outcome = await batch.commit();
+      const outcome = await batch.commit(waiting);
       backlog.calls.onCommit(this.#environment.nowMs() - beganMs);
-      return { batch, calls: batch.calls, outcome };
+      return new Commit(batch, batch.calls, outcome);
     } catch (thrown) {
       if (thrown instanceof InvariantViolation) throw thrown;
-      if (thrown instanceof RunOutage)
-        return { batch, calls: [thrown.call], outcome: 'otherKeysFailed', error: thrown.cause };
+      if (thrown instanceof RunOutage) return new Commit(batch, [thrown.call], 'otherKeysFailed', thrown.cause);
       const error = thrown ?? 'the commit has failed';
       const { calls } = batch;
       this.#lane.serving.expiry.recoversFrom(error);
       if (batch.mayHaveWritten) this.#doubt(batch, error);
       const outcome = outcomeOf(error, batch, this.#lane.watch.signal, () => this.#mayPassOnRefusal(calls));
-      return { batch, calls, outcome, error };
+      return new Commit(batch, calls, outcome, error);
     }
   }
 
@@ -138,14 +142,10 @@ export class CellCommits {
     }
   }
 
-  #isInDoubt(call: Call): boolean {
-    return this.#lane.doubts.has(this.#backlog.keys.cell, call, this.#environment.nowMs());
-  }
-
   /** Only a stored error stops a late commit, or a stored call with the same ID. */
   #mayPassOnRefusal([call, ...others]: readonly Call[]): boolean {
     if (call?.source.kind !== 'direct' || others.length > 0) return false;
-    return !this.#isInDoubt(call) && this.#backlog.storedLike(call) === undefined;
+    return !this.#backlog.isInDoubt(call) && this.#backlog.storedLike(call) === undefined;
   }
 
   /** Does what `nextStep` says. Whatever has happened, the next commit succeeds only for calls that still have no result. */

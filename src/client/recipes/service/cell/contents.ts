@@ -1,6 +1,7 @@
 // What the owner loads with a cell: its state, its timers and retries, and the keys `wake` and `attempts`.
 
 import { nameOfText } from '../../../base/bytes.js';
+import type { Codec } from '../../../collection/codec.js';
 import type { Misplaced } from '../method/misplaced.js';
 import { Memory } from '../reads/memory.js';
 import type { Change, Entry } from '../stored/entry.js';
@@ -12,6 +13,8 @@ import { Schedule } from './schedule.js';
 export class Contents {
   memory: Memory;
   readonly schedule: Schedule;
+  /** Those of the collections of `state`, by their names. Each run would otherwise build their prefixes again. */
+  readonly codecs = new Map<string, Codec<unknown>>();
   wake: Entry | undefined;
   attempts: Entry | undefined;
   /** The collections whose values were in the other place when that was last checked. */
@@ -40,8 +43,9 @@ export class Contents {
   apply(change: Change): Call | undefined {
     if (change.revision <= this.#readRevision) return undefined;
     this.revision = change.revision;
+    if (!this.memory.covers(change.name)) return this.#applyBesideState(change);
     this.memory = this.memory.with(change);
-    return this.#applyBesideState(change);
+    return undefined;
   }
 
   #applyBesideState(change: Change): Call | undefined {

@@ -172,7 +172,7 @@ export class CrashGuard {
     const { attempts: key, cell, lane } = this.#keys;
     const expected = this.#revision;
     const txn = {
-      compare: [this.#lane.guard, when.modRevision(key, '=', expected)],
+      compare: [...this.#lane.guards, when.modRevision(key, '=', expected)],
       success: [op.put(key, counts, { lease }), op.get(key, { keysOnly: true })],
       failure: [op.get(key, { keysOnly: true })],
       reserve: SpaceReserve.FULL_RESERVE,

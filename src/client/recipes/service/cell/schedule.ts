@@ -93,7 +93,7 @@ export class Schedule {
     if (old !== undefined) this.#remove(old);
     if (entry !== undefined) {
       // A malformed one is due at once, and so becomes a dead letter.
-      const { dueMs = 0, order = 0 } = decodeSend(isTimer ? 'timer' : 'send', entry.value);
+      const { dueMs = 0, order = 0 } = decodeSend(isTimer ? 'timer' : 'send', entry.json);
       const scheduled = { name, entry, dueMs, order, call: undefined, checkAtMs: dueMs, place: -1 };
       this.#all.set(name, scheduled);
       this.#heap.push(scheduled);
@@ -144,7 +144,7 @@ export class Schedule {
 
   #callOf({ name, entry, dueMs }: Scheduled, atMs: number): Call {
     const kind = hasPrefix(name, this.timers) ? 'timer' : 'retry';
-    const record = decodeSend(kind === 'timer' ? kind : 'send', entry.value);
+    const record = decodeSend(kind === 'timer' ? kind : 'send', entry.json);
     const rest = textOfName(name.slice((kind === 'timer' ? this.timers : this.retries).length));
     const [method, id] = kind === 'timer' ? [record.method ?? '', rest] : splitName(rest);
     const arrival = { atMs, revision: entry.modRevision, wallMs: dueMs };

@@ -8,7 +8,7 @@ import { wallMs } from '../../../base/environment.js';
 import { WRITES_PER_TXN_MAX } from '../../../base/limits.js';
 import { isTransient } from '../../../base/timing.js';
 import type { Kv } from '../../../kv/kv.js';
-import { type CommitRequest, Committer } from '../../../stm/commit.js';
+import { type CommitRequest, type CommitSource, Committer } from '../../../stm/commit.js';
 import { internalsOf } from '../../../stm/internals.js';
 import { isRevisionMissing } from '../../../stm/misuse.js';
 import { ReadSet } from '../../../stm/read-set.js';
@@ -43,14 +43,12 @@ const POSTPONED = Symbol('postponed');
 
 /** The writes of all runs are fixed before they join the batch. */
 const NO_MISUSE = { fixWrites: (): void => {} };
+const NO_OPTIONS = {};
 
 export interface BatchPlan {
-  readonly waiting: Iterable<Call>;
   readonly callsMax: number;
   /** The timeout of the reads of a send or a timer, and of their commit if it uses keys outside the lane. */
   readonly stalledMs: number | undefined;
-  /** Whether the error of a direct call must be stored, because an earlier commit of its ID may still be applied. */
-  readonly needsStoredError: (call: Call) => boolean;
 }
 
 /** The first call of a batch is a send or a timer whose run has met an outage. Nothing was sent. */
@@ -63,12 +61,19 @@ export class RunOutage extends Error {
   }
 }
 
-export class Batch implements RunningCell {
+/**
+ * No object literal that lasts until the response may refer to a batch or a run. After one overload, V8 would allocate that literal
+ * in the old generation for good, where it would keep all that it refers to from dying young.
+ */
+export class Batch implements RunningCell, CommitSource {
+  readonly options = NO_OPTIONS;
+  readonly misuse = NO_MISUSE;
   readonly lane: LaneAccess;
   readonly memory: Memory;
   readonly schedule: Schedule;
   readonly misplaced: Misplaced;
-  readonly reads: ReadSet;
+  readonly codecs: RunningCell['codecs'];
+  readonly reads: ReadSet = new ReadSet(this);
   readonly writes = new WriteSet();
   size: Size;
   addedTimers = 0;
@@ -88,7 +93,7 @@ export class Batch implements RunningCell {
   /** A commit gets the smallest reserve of its calls. If it is refused, the cell commits them separately. */
   #reserve: SpaceReserve = SpaceReserve.FULL_RESERVE;
   #footprint: Footprint | undefined;
-  /** The latest run. */
+  /** The latest run, until all calls have run. */
   #run: Run | undefined;
   /** The batch takes no more calls from this time on. It is set when the first method starts, after the wait for a turn. */
   #endMs: number | undefined;
@@ -98,21 +103,20 @@ export class Batch implements RunningCell {
     this.memory = contents.memory;
     this.schedule = contents.schedule;
     this.misplaced = contents.misplaced;
+    this.codecs = contents.codecs;
     this.size = { values: contents.memory.values, bytes: contents.memory.bytes };
     this.#backlog = backlog;
     this.#contents = contents;
     this.#plan = plan;
-    const reads = new ReadSet({ range: (...range) => this.#read(...range) });
-    this.reads = reads;
-    const source = {
-      kv: lane.serving.kv,
-      options: {},
-      guards: [lane.guard],
-      reads,
-      writes: this.writes,
-      misuse: NO_MISUSE,
-    };
-    this.#committer = new Committer(source, (request) => this.#send(request));
+    this.#committer = new Committer(this, (request) => this.#send(request));
+  }
+
+  get kv(): Kv {
+    return this.lane.serving.kv;
+  }
+
+  get guards(): readonly CompareInit[] {
+    return this.lane.guards;
   }
 
   get calls(): Call[] {
@@ -152,9 +156,20 @@ export class Batch implements RunningCell {
     return false;
   }
 
-  /** Runs as many calls as fit, and commits them. */
-  async commit(): Promise<'committed' | 'conflict'> {
-    await this.memory.unchanged(() => this.#fill());
+  /** Runs as many of the calls as fit, and commits them. */
+  async commit(waiting: Iterable<Call>): Promise<'committed' | 'conflict'> {
+    await this.memory.unchanged(() => this.#fill(waiting));
+    this.#run = undefined;
+    this.wakeUp = this.#moveWakeUp();
+    if (this.isEmpty) return 'committed';
+    this.#footprint = new Footprint(this.lane.serving, this.memory.keys, this, this.#parts);
+    for (const part of this.#parts) this.writes.include(() => part);
+    const outcome = await this.#committer.commit();
+    if (outcome === 'guardFailed') throw clientErrors.guardFailed();
+    return outcome;
+  }
+
+  #moveWakeUp(): WakeUpChange {
     const { serving, unsureCells } = this.lane;
     const { keys } = this.memory;
     const situation = {
@@ -164,15 +179,10 @@ export class Batch implements RunningCell {
       isUnsure: unsureCells.has(keys.cell),
       wallMs: wallMs(serving.connection.environment),
     };
-    this.wakeUp = moveWakeUp(this, situation);
+    const change = moveWakeUp(this, situation);
     // The commit may store one of them again, and that one may come before the response.
-    for (const name of this.wakeUp.ended) this.#backlog.wakeUps.delete(name);
-    if (this.isEmpty) return 'committed';
-    this.#footprint = new Footprint(serving, keys, this, this.#parts);
-    for (const part of this.#parts) this.writes.include(() => part);
-    const outcome = await this.#committer.commit();
-    if (outcome === 'guardFailed') throw clientErrors.guardFailed();
-    return outcome;
+    for (const name of change.ended) this.#backlog.wakeUps.delete(name);
+    return change;
   }
 
   #send({ compare, writes, parts, failure }: CommitRequest): Promise<TxnResponse> {
@@ -180,21 +190,21 @@ export class Batch implements RunningCell {
     const { stalledMs } = this.#plan;
     const isStalled =
       stalledMs !== undefined && !footprint.staysInLane && this.calls.some(({ kind }) => kind !== 'call');
-    const success = [...nestWrites(writes, compare.length, parts.length), ...parts];
+    const success = nestWrites(writes, compare.length, parts.length).concat(parts);
     const txn = { compare, success, failure, reserve: this.#reserve };
     this.comparisons = compare;
-    const size = { footprint, bytes: this.writes.bytes };
     const { serving, keys, places } = this.lane;
-    const response = serving.commits.send(keys, txn, size, isStalled ? { timeoutMs: stalledMs } : {});
+    const response = serving.commits.send(keys, txn, footprint, isStalled ? { timeoutMs: stalledMs } : NO_OPTIONS);
     // It may need a partition that is unavailable, and that the lane's other cells do not need.
     return footprint.staysInLane ? response : places.lendIfSlow(serving.connection.environment, response);
   }
 
-  /** A read of a method. */
-  #read(...[key, rangeEnd, options]: Parameters<Kv['range']>): ReturnType<Kv['range']> {
-    const run = this.#run as Run;
+  /** A read of a method, or of a task that has outlasted it. */
+  range(...[key, rangeEnd, options]: Parameters<Kv['range']>): ReturnType<Kv['range']> {
+    const run = this.#run;
+    if (run === undefined) return this.kv.range(key, rangeEnd, options);
     const timeoutMs = run.call.kind === 'call' ? undefined : this.#plan.stalledMs;
-    const read = this.lane.serving.kv.range(key, rangeEnd, timeoutMs ? { timeoutMs, ...options } : options);
+    const read = this.kv.range(key, rangeEnd, timeoutMs ? { timeoutMs, ...options } : options);
     return run.awaitStore(read, options?.timeoutMs !== undefined);
   }
 
@@ -205,11 +215,11 @@ export class Batch implements RunningCell {
     return Math.max(comparisons, writes.operations + this.#parts.length);
   }
 
-  async #fill(): Promise<void> {
+  async #fill(waiting: Iterable<Call>): Promise<void> {
     const { serving, watch } = this.lane;
     let operationsBefore = 0;
     let growthMax = 0;
-    for (const call of this.#plan.waiting) {
+    for (const call of waiting) {
       const fits = await this.#add(call);
       watch.signal.throwIfAborted();
       if (!fits || this.completed.length >= this.#plan.callsMax) return;
@@ -233,7 +243,8 @@ export class Batch implements RunningCell {
     const precedent = receipt.expect();
     const answer = this.#answerWithoutRun(call, precedent) ?? (await this.#answerOf(call, receipt.json));
     if (answer === undefined) return false;
-    const isOnlyError = call.refusal !== undefined && this.#plan.needsStoredError(call);
+    // Only a stored error stops an earlier commit of the ID that may still be applied.
+    const isOnlyError = call.refusal !== undefined && this.#backlog.isInDoubt(call);
     if (source.kind === 'direct' && !receipt.isStored && !isOnlyError) this.#limitReserve(SpaceReserve.HALF_RESERVE);
     call.enterCommit();
     if (twin !== undefined) this.twins = (this.twins ?? new Map<Call, Call>()).set(call, twin);

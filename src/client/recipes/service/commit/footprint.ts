@@ -11,9 +11,9 @@ import type { CellKeys } from '../stored/keys.js';
 import { accessesOf } from './part-order.js';
 
 /** The lane of a key of the group, and its cell if it has values or timers. */
-const KEY_OF_LANE = /(\.lane-\d\d)\/(?:(?:owner\/cells|stored)\/([^/]+)\/|(?:owner|results|replies|ids|dead)\/)/y;
+const KEY_OF_LANE = /\/(\.lane-\d\d)\/(?:(?:owner\/cells|stored)\/([^/]+)\/|(?:owner|results|replies|ids|dead)\/)/y;
 
-/** A *unit* is a cell of the group, as its name and a slash, or another key, as a zero and the `nameOf` its stored form. */
+/** A *unit* is a cell of the group, as the `nameOf` its name, or another key, as a slash and the `nameOf` its stored form. */
 export class Footprint {
   /** Whether each unit is written. Calls, sends, results and wake-ups need none, because only their cell's commits change them. */
   readonly units = new Map<string, boolean>();
@@ -23,6 +23,8 @@ export class Footprint {
   readonly otherKeys: string[] = [];
   /** Whether it uses a range that belongs to no cell. */
   hasRange = false;
+  /** The size of its writes. */
+  readonly bytes: number;
   readonly #lane: string;
   readonly #loaded: string;
   readonly #group: string;
@@ -34,11 +36,12 @@ export class Footprint {
     { reads, writes }: OuterAttempt,
     parts: readonly StmPart[],
   ) {
+    this.bytes = writes.bytes;
     this.#lane = keys.lane.lane;
     this.#loaded = nameOfText(keys.loaded);
-    this.#group = nameOfText(`${layout.name}/`);
+    this.#group = nameOfText(layout.name);
     this.#namespace = connection.namespace === undefined ? '' : nameOf(connection.namespace.prefix);
-    this.units.set(`${nameOfText(keys.cell)}/`, true);
+    this.units.set(nameOfText(keys.cell), true);
     for (const name of reads.entries.keys()) this.#add(name, false);
     for (const name of writes.latest.keys()) this.#add(name, true);
     for (const { key = Buffer.of(), rangeEnd } of reads.expected.values()) {
@@ -58,12 +61,12 @@ export class Footprint {
     const [, lane, cell] = (hasPrefix(name, this.#group) && KEY_OF_LANE.exec(name)) || [];
     if (lane === undefined) return this.#addOther(this.#namespace + name, isWrite);
     if (lane !== this.#lane) this.otherLanes.add(lane);
-    if (cell !== undefined) this.#use(`${cell}/`, isWrite);
+    if (cell !== undefined) this.#use(cell, isWrite);
   }
 
   #addOther(stored: string, isWrite: boolean): void {
-    if (!this.units.has(`\0${stored}`)) this.otherKeys.push(stored);
-    this.#use(`\0${stored}`, isWrite);
+    if (!this.units.has(`/${stored}`)) this.otherKeys.push(stored);
+    this.#use(`/${stored}`, isWrite);
   }
 
   #use(unit: string, isWrite: boolean): void {

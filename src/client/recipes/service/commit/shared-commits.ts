@@ -9,6 +9,7 @@ import { NESTED_PER_TXN_MAX } from '../../../base/limits.js';
 import { rootOf } from '../../../connection/namespace.js';
 import type { CallOptions } from '../../../connection/options.js';
 import type { GroupAccess } from '../../ownership/context.js';
+import type { Admission } from '../../shared/batcher.js';
 import { commitOnce, commitTogether } from '../../shared/commits.js';
 import { isKnownAsHexkeep } from '../../shared/server-kind.js';
 import { type LaneKeys, laneKeysOf } from '../stored/keys.js';
@@ -17,20 +18,34 @@ import type { Footprint } from './footprint.js';
 
 /** A larger commit has a request of its own. */
 const SHARED_BYTES_MAX = 8 * 1024;
-/** In place of a number of readers. */
-const WRITTEN = -1;
+const NO_UNITS: Footprint['units'] = new Map();
+
+interface Shared {
+  readonly txn: TxnRequestInit;
+  /** Undefined if no other transaction uses its keys. */
+  readonly units: Footprint['units'] | undefined;
+}
+
+/** Keeps the invariant for one request. */
+function newAdmission(): Admission<Shared> {
+  const used = new Map<string, boolean>();
+  return ({ units = NO_UNITS }) => {
+    for (const [unit, isWrite] of units) if (used.get(unit) === true || (isWrite && used.has(unit))) return false;
+    for (const [unit, isWrite] of units) used.set(unit, isWrite);
+    return true;
+  };
+}
 
 /** A request would get the highest reserve of its transactions. At a full quota it is refused instead, and each is sent again alone. */
-function withLowestReserve(txns: readonly TxnRequestInit[]): readonly TxnRequestInit[] {
+function withLowestReserve(requests: readonly Shared[]): readonly TxnRequestInit[] {
+  const txns = requests.map(({ txn }) => txn);
   const lowest = Math.min(...txns.map(({ reserve = SpaceReserve.NO_RESERVE }) => reserve)) as SpaceReserve;
   return txns.map((txn) => (txn.reserve === lowest ? txn : { ...txn, reserve: lowest }));
 }
 
 export class SharedCommits {
   readonly #access: GroupAccess;
-  readonly #batcher: LaneBatcher<TxnRequestInit, TxnResponse>;
-  /** The number of shared transactions without a response that read each unit, or WRITTEN. */
-  readonly #claims = new Map<string, number>();
+  readonly #batcher: LaneBatcher<Shared, TxnResponse>;
 
   constructor(access: GroupAccess) {
     this.#access = access;
@@ -38,15 +53,23 @@ export class SharedCommits {
     isKnownAsHexkeep(access.connection);
     this.#batcher = new LaneBatcher(
       access,
-      (requests, options) => commitTogether(access.connection, withLowestReserve(requests), options),
+      (requests, options) =>
+        commitTogether(access.connection, withLowestReserve(requests), { ...options, isRaw: true }),
       NESTED_PER_TXN_MAX,
+      { newAdmission },
     );
   }
 
-  /** For a small transaction whose keys in one lane no other uses. `others` names any further partitions that it needs. */
-  sendWithin(lane: LaneKeys, txn: TxnRequestInit, options: CallOptions, others = ''): Promise<TxnResponse> {
+  /** For a small transaction whose keys in one lane no other uses. */
+  sendWithin(lane: LaneKeys, txn: TxnRequestInit, options: CallOptions): Promise<TxnResponse> {
+    return this.#share(lane, { txn, units: undefined }, options, '');
+  }
+
+  /** `others` names any further partitions that the transaction needs. */
+  #share(lane: LaneKeys, shared: Shared, options: CallOptions, others: string): Promise<TxnResponse> {
     const { connection } = this.#access;
-    return this.#batcher.add(lane, txn, options, others).catch((error: unknown) => {
+    const { txn } = shared;
+    return this.#batcher.add(lane, shared, options, others).catch((error: unknown) => {
       // The batcher does not divide such a request, because etcd may have applied it. etcd has no reserve.
       const mayFitAlone = errors.noSpace.is(error) && Boolean(txn.reserve) && isKnownAsHexkeep(connection);
       if (!mayFitAlone) throw error;
@@ -54,22 +77,13 @@ export class SharedCommits {
     });
   }
 
-  /** `bytes` is the size of the transaction's writes. */
-  async send(
-    lane: LaneKeys,
-    txn: TxnRequestInit,
-    { footprint, bytes }: { readonly footprint: Footprint; readonly bytes: number },
-    options: CallOptions,
-  ): Promise<TxnResponse> {
+  send(lane: LaneKeys, txn: TxnRequestInit, footprint: Footprint, options: CallOptions): Promise<TxnResponse> {
     const { compare = [], success = [] } = txn;
-    const isSmall = Math.max(compare.length, success.length) <= NESTED_PER_TXN_MAX && bytes <= SHARED_BYTES_MAX;
+    const isSmall =
+      Math.max(compare.length, success.length) <= NESTED_PER_TXN_MAX && footprint.bytes <= SHARED_BYTES_MAX;
     const others = isSmall ? this.#otherPartitionsOf(lane, footprint) : undefined;
-    if (others === undefined || !this.#claim(footprint)) return await commitOnce(this.#access.connection, txn, options);
-    try {
-      return await this.sendWithin(lane, txn, options, others);
-    } finally {
-      this.#release(footprint);
-    }
+    if (others === undefined) return commitOnce(this.#access.connection, txn, options);
+    return this.#share(lane, { txn, units: footprint.units }, options, others);
   }
 
   /** Lists the partitions that the transaction needs beside that of its lane. It is undefined if they are not known. */
@@ -84,23 +98,5 @@ export class SharedCommits {
     places.delete(this.#batcher.placeOf(lane));
     if (places.has(undefined)) return undefined;
     return places.size === 0 ? '' : ` ${[...places].sort().join()}`;
-  }
-
-  /** Returns false, and claims nothing, if another transaction has one of the units. */
-  #claim({ units }: Footprint): boolean {
-    for (const [unit, isWrite] of units) {
-      const readers = this.#claims.get(unit);
-      if (readers !== undefined && (isWrite || readers === WRITTEN)) return false;
-    }
-    for (const [unit, isWrite] of units) this.#claims.set(unit, isWrite ? WRITTEN : (this.#claims.get(unit) ?? 0) + 1);
-    return true;
-  }
-
-  #release({ units }: Footprint): void {
-    for (const unit of units.keys()) {
-      const readers = this.#claims.get(unit) ?? 0;
-      if (readers > 1) this.#claims.set(unit, readers - 1);
-      else this.#claims.delete(unit);
-    }
   }
 }

@@ -9,7 +9,7 @@ import type { OuterAttempt } from '../../../stm/internals.js';
 import { utf8 } from '../../shared/reader.js';
 import type { Contents } from '../cell/contents.js';
 import type { CellKeys } from '../stored/keys.js';
-import { decodeSend } from '../stored/sends.js';
+import { decodeSend, type TimedWrite } from '../stored/sends.js';
 
 const NEVER = Number.POSITIVE_INFINITY;
 /** A cell may always have a timer that is due. Its wake-up follows at this distance, because the status takes an old one for a stall. */
@@ -40,12 +40,13 @@ function effectOf(
   { schedule }: Contents,
 ): { changes: number; left: number; earliestMs: number } {
   let [changes, left, earliestMs] = [0, schedule.size, NEVER];
-  for (const [name, { value }] of writes.latest) {
+  for (const [name, write] of writes.latest) {
     if (!schedule.covers(name)) continue;
+    const { value, dueMs }: TimedWrite = write;
     const exists = schedule.get(name) !== undefined;
     changes += Number(exists || value !== undefined);
     left += Number(value !== undefined) - Number(exists);
-    if (value !== undefined) earliestMs = Math.min(earliestMs, decodeSend('send', value).dueMs ?? 0);
+    if (value !== undefined) earliestMs = Math.min(earliestMs, dueMs ?? decodeSend('send', value).dueMs ?? 0);
   }
   return { changes, left, earliestMs };
 }

@@ -47,9 +47,13 @@ function collectionsOf(
   keys: CellKeys,
   misplaced: Misplaced,
   ofState: (codec: Codec<unknown>) => object,
+  codecs?: RunningCell['codecs'],
   into: Record<string, unknown> = {},
 ): Record<string, unknown> {
-  for (const [name, schema] of state) into[name] = ofState(new Codec(`${keys.state}${name}/`, schema, undefined, true));
+  for (const [name, schema] of state) {
+    const create = (): Codec<unknown> => new Codec(`${keys.state}${name}/`, schema, undefined, true);
+    into[name] = ofState(codecs?.getOrInsertComputed(name, create) ?? create());
+  }
   for (const [name, schema] of stored)
     into[name] = new AttemptCollection(tx, connection, new Codec(`${keys.stored}${name}/`, schema));
   for (const [name, error] of misplaced) into[name] = refusing(error);
@@ -73,7 +77,7 @@ export function contextOf(cell: RunningCell, run: Run): object {
   };
   const ofState = (codec: Codec<unknown>): object => new CellCollection(tx, memory, codec, run.use);
   // A collection of 0.5.0 may have the name of a tool, and hides it. Renaming it would rename its keys. [compat:data]
-  return collectionsOf(lane.serving, tx, memory.keys, misplaced, ofState, context);
+  return collectionsOf(lane.serving, tx, memory.keys, misplaced, ofState, cell.codecs, context);
 }
 
 function keysFrom({ lane, memory }: RunningCell, cell: string): CellKeys {

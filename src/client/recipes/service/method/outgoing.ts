@@ -12,7 +12,7 @@ import { delay } from '../../shared/delays.js';
 import { callId, cellName } from '../caller/request.js';
 import type { Send, Timers } from '../definition.js';
 import { type CellKeys, keysOf } from '../stored/keys.js';
-import { encodeNewSend } from '../stored/sends.js';
+import { encodeNewSend, type TimedWrite } from '../stored/sends.js';
 import { stampOf } from '../stored/stamps.js';
 import { assume } from './cached-reads.js';
 import type { Run, RunningCell } from './run.js';
@@ -107,7 +107,9 @@ export class Outgoing {
       throw serviceErrors.tooManyTimers(memory.keys.cell, TIMERS_MAX);
     check('delayMs', delayMs, delay);
     const dueMs = Math.ceil(this.#run.now + delayMs);
-    this.#write(key, encodeNewSend({ method: this.#nameOf(method), input, dueMs, order: lane.serving.nextOrder() }));
+    const value = encodeNewSend({ method: this.#nameOf(method), input, dueMs, order: lane.serving.nextOrder() });
+    const write: TimedWrite = { key: keyOfName(key), value, lease: 0n, dueMs };
+    this.#attempt.write(key, write);
     this.#run.addedTimers += Number(isNew);
     this.#deleteDeadLetter(timer, isNew);
   }

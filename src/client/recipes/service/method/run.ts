@@ -3,8 +3,9 @@
 import { types } from 'node:util';
 import { serviceErrors } from '../../../../errors/service.js';
 import { unlessAborted, whenAborted } from '../../../base/cancellation.js';
-import { type CallMetadata, type ClientEnvironment, wallMs } from '../../../base/environment.js';
+import { type CallMetadata, type ClientEnvironment, type ClientTimer, wallMs } from '../../../base/environment.js';
 import { isTransient } from '../../../base/timing.js';
+import type { Codec } from '../../../collection/codec.js';
 import { internalsOf, type OuterAttempt } from '../../../stm/internals.js';
 import { isRevisionMissing } from '../../../stm/misuse.js';
 import { StmAttempt } from '../../../stm/stm.js';
@@ -30,6 +31,7 @@ export interface RunningCell extends OuterAttempt {
   readonly memory: Memory;
   readonly schedule: Schedule;
   readonly misplaced: Misplaced;
+  readonly codecs: Map<string, Codec<unknown>>;
   /** The size of the state, and the number of new timers, with the writes of the earlier runs. */
   readonly size: Size;
   readonly addedTimers: number;
@@ -134,29 +136,18 @@ export class Run {
 
   /** Calls the method, and prepares what it has included. Rejects as soon as the lane is lost or the call's time is up. */
   perform(context: object, method: (context: object) => unknown): Promise<Success> {
-    const { serving, watch, places } = this.#cell.lane;
+    const beganMs = this.#environment.nowMs();
     return new Promise((resolve, reject) => {
-      const stop = (reason: unknown): void => {
-        end();
-        this.#stop = { reason };
-        this.#abort?.abort(reason);
-        reject(reason);
-      };
-      const leftMs = Math.max(0, Math.ceil(serving.timeoutMs - this.call.runMs));
-      const timeOut = (): void => stop(this.#timedOut());
-      let takePlaceBack: (() => void) | undefined;
-      const slowDown = (): void => {
-        takePlaceBack = places.lend();
-        timer = this.#environment.after(leftMs - SLOW_MS, timeOut);
-      };
-      let timer = this.#environment.after(Math.min(leftMs, SLOW_MS), leftMs > SLOW_MS ? slowDown : timeOut);
-      const stopListening = whenAborted(watch.signal, () => stop(watch.signal.reason));
+      let hasEnded = false;
+      let stopWatching: (() => void) | undefined;
       const end = (): void => {
-        timer.cancel();
-        stopListening();
-        takePlaceBack?.();
-        takePlaceBack = undefined;
+        hasEnded = true;
+        stopWatching?.();
       };
+      // Most runs end within their tick, and need neither a timer nor a listener.
+      this.#environment.defer(() => {
+        if (!hasEnded) stopWatching = this.#watch(beganMs, reject);
+      });
       this.#act(withSignalOf(this, context), method).then(
         (success) => {
           end();
@@ -168,6 +159,37 @@ export class Run {
         },
       );
     });
+  }
+
+  /** Stops the run when the lane is lost or its time is up, unless the returned function is called before. */
+  #watch(beganMs: number, reject: (reason: unknown) => void): () => void {
+    const { serving, watch, places } = this.#cell.lane;
+    const environment = this.#environment;
+    const stop = (reason: unknown): void => {
+      end();
+      this.#stop = { reason };
+      this.#abort?.abort(reason);
+      reject(reason);
+    };
+    const limitMs = serving.timeoutMs - this.call.runMs;
+    const after = (ms: number, fn: () => void): ClientTimer =>
+      environment.after(Math.max(0, Math.ceil(beganMs + ms - environment.nowMs())), fn);
+    const timeOut = (): void => stop(this.#timedOut());
+    let takePlaceBack: (() => void) | undefined;
+    const slowDown = (): void => {
+      takePlaceBack = places.lend();
+      timer = after(limitMs, timeOut);
+    };
+    let timer = limitMs > SLOW_MS ? after(SLOW_MS, slowDown) : after(limitMs, timeOut);
+    const stopListening = whenAborted(watch.signal, () => stop(watch.signal.reason));
+    const end = (): void => {
+      timer.cancel();
+      stopListening();
+      takePlaceBack?.();
+      takePlaceBack = undefined;
+    };
+    if (watch.signal.aborted) stop(watch.signal.reason);
+    return end;
   }
 
   #timedOut(): Error {

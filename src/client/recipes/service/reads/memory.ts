@@ -7,7 +7,8 @@ import type { CellKeys } from '../stored/keys.js';
 /** The values of one collection by the `nameOf` their keys, the oldest first. */
 export type Table = ReadonlyMap<string, Entry>;
 
-const EMPTY: Table = new Map();
+const newTable = (): Map<string, Entry> => new Map();
+const EMPTY: Table = newTable();
 
 export class Memory {
   readonly keys: CellKeys;
@@ -44,6 +45,10 @@ export class Memory {
     return heapBytesOf(this.values, this.bytes);
   }
 
+  covers(name: string): boolean {
+    return hasPrefix(name, this.#state);
+  }
+
   table(prefix: string): Table {
     return this.#tables.get(prefix) ?? EMPTY;
   }
@@ -61,14 +66,14 @@ export class Memory {
   /** Returns the memory with the change. That is this one, unless it must stay unchanged. */
   with(change: Change): Memory {
     const { name, entry, revision } = change;
-    if (!hasPrefix(name, this.#state)) return this;
+    if (!this.covers(name)) return this;
     if (this.#readers > 0) return this.#fork().with(change);
     this.revision = Math.max(this.revision, revision);
     const prefix = name.slice(0, name.indexOf('/', this.#state.length) + 1);
     // The key that equals the prefix marks a deletion, and is no value.
     if (prefix === '' || name === prefix) return this;
     if (this.#shared?.delete(prefix) === true) this.#tables.set(prefix, new Map(this.#tables.get(prefix)));
-    const table = this.#tables.getOrInsertComputed(prefix, () => new Map<string, Entry>());
+    const table = this.#tables.getOrInsertComputed(prefix, newTable);
     const old = table.get(name);
     if (old?.createRevision !== entry?.createRevision) table.delete(name);
     if (entry !== undefined) table.set(name, entry);

@@ -1,7 +1,7 @@
 // A stored value as a worker keeps it, and a change of one.
 
 import type { KeyValue } from '../../../../../proto/gen/kv.js';
-import { keyOfName, nameOf } from '../../../base/bytes.js';
+import { isAsciiText, keyOfName, nameOf } from '../../../base/bytes.js';
 
 /** What the heap needs for one entry and its place in a Map, beside the key and the value. */
 const ENTRY_BYTES = 200;
@@ -25,6 +25,11 @@ export class Entry {
     return keyOfName(this.#text);
   }
 
+  /** For a parser of JSON. It is the value as text if that needs no decoding. */
+  get json(): string | Uint8Array {
+    return isAsciiText(this.#text) ? this.#text : this.value;
+  }
+
   get length(): number {
     return this.#text.length;
   }
@@ -42,6 +47,12 @@ export const changeOf = (kv: KeyValue): Change => ({
   name: nameOf(kv.key),
   entry: new Entry(kv),
   revision: kv.modRevision,
+});
+
+export const deletionOf = ({ key, modRevision }: KeyValue): Change => ({
+  name: nameOf(key),
+  entry: undefined,
+  revision: modRevision,
 });
 
 /** The bytes of the key and the value in the store. */

@@ -79,10 +79,12 @@ export const TAG_CHARS = 8;
 
 export const generatedId = (tag: string, unique: string): string => `re.${tag}.${unique}`;
 
-/** The keys and prefixes of one cell. A cell in memory keeps this object, so it builds them only when they are used. */
+/** The keys and prefixes of one cell. A cell in memory keeps this object, so it builds the rare ones only when they are used. */
 export class CellKeys {
   readonly cell: string;
   readonly lane: LaneKeys;
+  #loaded: string | undefined;
+  #wake: string | undefined;
 
   constructor(lane: LaneKeys, cell: string) {
     this.lane = lane;
@@ -99,7 +101,8 @@ export class CellKeys {
 
   /** The prefix of what the owner loads with the cell: `state`, `timers`, `retries`, `wake` and `attempts`. */
   get loaded(): string {
-    return `${this.lane.cells}${this.cell}/`;
+    this.#loaded ??= `${this.lane.cells}${this.cell}/`;
+    return this.#loaded;
   }
 
   get state(): string {
@@ -115,7 +118,8 @@ export class CellKeys {
   }
 
   get wake(): string {
-    return `${this.loaded}wake`;
+    this.#wake ??= `${this.loaded}wake`;
+    return this.#wake;
   }
 
   get attempts(): string {

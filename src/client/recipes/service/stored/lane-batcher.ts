@@ -6,7 +6,7 @@ import { WRITES_PER_TXN_MAX } from '../../../base/limits.js';
 import type { Connection } from '../../../connection/connection.js';
 import { rootOf, storedKey } from '../../../connection/namespace.js';
 import type { CallOptions } from '../../../connection/options.js';
-import { Batcher, RULES_DEFAULT, type Send } from '../../shared/batcher.js';
+import { Batcher, type BatchSharing, RULES_DEFAULT, type Send } from '../../shared/batcher.js';
 import type { LaneKeys } from './keys.js';
 
 interface Access {
@@ -19,9 +19,9 @@ export class LaneBatcher<Item, Result> {
   /** The stored prefix of each lane, by the one in the connection's namespace. */
   readonly #prefixes = new Map<string, Uint8Array>();
 
-  constructor({ connection }: Access, send: Send<Item, Result>, callsMax: number) {
+  constructor({ connection }: Access, send: Send<Item, Result>, callsMax: number, sharing?: BatchSharing<Item>) {
     this.#connection = connection;
-    this.#batcher = new Batcher(connection.environment, send, { ...RULES_DEFAULT, callsMax });
+    this.#batcher = new Batcher(connection.environment, send, { ...RULES_DEFAULT, callsMax }, sharing);
   }
 
   /** The partition of a lane. While that is unknown, it is the lane itself. */
@@ -48,7 +48,10 @@ export type LaneReads = LaneBatcher<RequestOpInit, LaneRead>;
 
 export function laneReads(access: Access): LaneReads {
   const read = async (ranges: readonly RequestOpInit[], options: CallOptions): Promise<LaneRead[]> => {
-    const { responses, header } = await access.connection.unary(KVService.txn, { success: ranges }, 'read', options);
+    const { responses, header } = await access.connection.unary(KVService.txn, { success: ranges }, 'read', {
+      ...options,
+      isRaw: true,
+    });
     const revision = header?.revision ?? 0;
     return responses.map(({ responseRange }) => ({ range: responseRange as RangeResponse, revision }));
   };

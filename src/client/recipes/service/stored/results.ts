@@ -59,10 +59,10 @@ export interface Result {
   readonly withdrawn?: boolean;
 }
 
-/** Returns undefined unless the bytes are a JSON object. */
-export function objectOf<T>(bytes: Uint8Array): T | undefined {
+/** Returns undefined unless this is a JSON object. */
+export function objectOf<T>(json: Uint8Array | string): T | undefined {
   try {
-    const value = jsonOf<T>(bytes);
+    const value = typeof json === 'string' ? (JSON.parse(json) as T) : jsonOf<T>(json);
     return record.accepts(value) ? value : undefined;
   } catch {
     return undefined;

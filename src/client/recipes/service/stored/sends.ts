@@ -8,6 +8,7 @@ import { type ClientEnvironment, wallMs } from '../../../base/environment.js';
 import { storable } from '../../../base/storable.js';
 import { backoffMs } from '../../../base/timing.js';
 import type { TraceFields } from '../../../connection/trace-parent.js';
+import type { Write } from '../../../stm/write-set.js';
 import { splitName } from './keys.js';
 import { objectOf } from './results.js';
 
@@ -41,6 +42,11 @@ export interface SendRecord extends TraceFields {
   readonly malformed?: string | undefined;
 }
 
+/** The put of a timer may name its due time, which saves parsing its value. */
+export interface TimedWrite extends Write {
+  readonly dueMs?: number;
+}
+
 /** Throws TypeError if JSON cannot hold the input, and RESOURCE_EXHAUSTED if it is too large. */
 export function encodeNewSend(record: SendRecord): Uint8Array {
   const value = encodeSend({ ...record, input: storable('input', record.input) });
@@ -54,7 +60,7 @@ export const encodeSend = (record: SendRecord): Uint8Array => Buffer.from(JSON.s
 const isOptionalNumber = (value: unknown): boolean => value === undefined || Number.isFinite(value);
 
 /** Any value is accepted. */
-export function decodeSend(kind: SendKind, value: Uint8Array): SendRecord {
+export function decodeSend(kind: SendKind, value: Uint8Array | string): SendRecord {
   const record = objectOf<SendRecord>(value);
   const isValid =
     record !== undefined &&
@@ -62,7 +68,7 @@ export function decodeSend(kind: SendKind, value: Uint8Array): SendRecord {
     isOptionalNumber(record.dueMs) &&
     isOptionalNumber(record.failures) &&
     (kind === 'send' || record.malformed !== undefined || keySegment.accepts(record.method));
-  return isValid ? record : { malformed: Buffer.from(value.subarray(0, ERROR_CHARS_MAX)).toString() };
+  return isValid ? record : { malformed: Buffer.from(value).toString('utf8', 0, ERROR_CHARS_MAX) };
 }
 
 /** Parses the part of a waiting send's key after its cell: `STAMP/METHOD[/ID]`. Without a chosen ID, the stamp is the ID. */

@@ -2,15 +2,16 @@
 
 import { EventType, type KeyValue } from '../../../../../proto/gen/kv.js';
 import { clientErrors } from '../../../../errors.js';
-import { keyOfName, nameOf, nameOfText, prefixEnd } from '../../../base/bytes.js';
+import { keyOfName, nameOfText, prefixEnd } from '../../../base/bytes.js';
 import { whenAborted } from '../../../base/cancellation.js';
 import { Serial } from '../../../base/serial.js';
 import { isTransient } from '../../../base/timing.js';
 import { PAGE_KEYS_DEFAULT, readFitting, readPages } from '../../../kv/paged-range.js';
 import { op } from '../../../kv/txn.js';
+import type { WatchBatch } from '../../../watch/watcher.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import type { OwnedResource } from '../../ownership/owned.js';
-import { type Change, changeOf } from '../stored/entry.js';
+import { type Change, changeOf, deletionOf } from '../stored/entry.js';
 import type { LaneKeys } from '../stored/keys.js';
 import type { LaneRead, LaneReads } from '../stored/lane-batcher.js';
 
@@ -47,7 +48,7 @@ export class LaneWatch {
   readonly #ending = new AbortController();
   /** Aborts when the ownership ends, the watch fails, or an assertion does. */
   readonly signal: AbortSignal = this.#ending.signal;
-  readonly #waiters = new Set<Waiter>();
+  readonly #waiters: Waiter[] = [];
   /** Large cells are loaded one at a time, because their size is known only afterwards. */
   readonly #largeReads: Serial;
 
@@ -59,8 +60,7 @@ export class LaneWatch {
     const stopListening = whenAborted(resource.signal, () => this.fail(resource.signal.reason));
     whenAborted(this.signal, () => {
       stopListening();
-      for (const { reject } of this.#waiters) reject(this.signal.reason);
-      this.#waiters.clear();
+      for (const { reject } of this.#waiters.splice(0)) reject(this.signal.reason);
     });
     if (resource.signal.aborted) this.fail(resource.signal.reason);
   }
@@ -79,28 +79,31 @@ export class LaneWatch {
   /** Passes each later change to `apply`, and calls `onDelivered` after whole revisions. It ends the lane when the watch ends. */
   async follow(apply: (change: Change) => void, onDelivered: () => void): Promise<void> {
     const owner = nameOfText(this.#keys.owner);
+    const deliver = ({ events, revision }: WatchBatch): void => {
+      for (const { type, kv } of events) {
+        if (kv === undefined) continue;
+        const change = type === EventType.DELETE ? deletionOf(kv) : changeOf(kv);
+        if (change.name !== owner) apply(change);
+        else this.hasLostLane = change.entry?.createRevision !== this.#token;
+      }
+      this.revision = revision;
+      onDelivered();
+      this.#wakeWaiters();
+    };
     try {
       const watch = this.#serving.watches.prefix(this.#keys.owner, {
         startRevision: this.revision + 1,
         signal: this.signal,
       });
       watch.wantsProgress = () => false;
-      for await (const { events, revision } of watch) {
-        if (events.length === 0 || this.signal.aborted) continue;
-        for (const { type, kv } of events) {
-          if (kv === undefined) continue;
-          const { modRevision } = kv;
-          const change =
-            type === EventType.DELETE
-              ? { name: nameOf(kv.key), entry: undefined, revision: modRevision }
-              : changeOf(kv);
-          if (change.name !== owner) apply(change);
-          else this.hasLostLane = change.entry?.createRevision !== this.#token;
+      watch.onBatch = (batch) => {
+        try {
+          if (batch.events.length > 0 && !this.signal.aborted) deliver(batch);
+        } catch (error) {
+          this.fail(error);
         }
-        this.revision = revision;
-        onDelivered();
-        this.#wakeWaiters();
-      }
+      };
+      await watch[Symbol.asyncIterator]().next();
       this.fail(clientErrors.closed());
     } catch (error) {
       this.fail(error);
@@ -108,7 +111,11 @@ export class LaneWatch {
   }
 
   #wakeWaiters(): void {
-    for (const waiter of this.#waiters) if (waiter.isOver() && this.#waiters.delete(waiter)) waiter.resolve();
+    if (this.#waiters.length === 0) return;
+    for (const waiter of this.#waiters.splice(0)) {
+      if (waiter.isOver()) waiter.resolve();
+      else this.#waiters.push(waiter);
+    }
   }
 
   /** Resolves when the watch has delivered `revision`, which must have changed one of its keys. Rejects when the lane ends. */
@@ -119,7 +126,7 @@ export class LaneWatch {
   #until(isOver: () => boolean): Promise<void> {
     if (isOver()) return Promise.resolve();
     if (this.signal.aborted) return Promise.reject(this.signal.reason);
-    return new Promise((resolve, reject) => void this.#waiters.add({ isOver, resolve, reject }));
+    return new Promise((resolve, reject) => void this.#waiters.push({ isOver, resolve, reject }));
   }
 
   /** Waits a short time for changes after which `isOver` holds, and resolves to whether it does. */

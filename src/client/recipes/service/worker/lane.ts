@@ -47,7 +47,7 @@ export class Lane implements LaneAccess {
   readonly serving: Serving;
   readonly resource: OwnedResource;
   readonly keys: LaneKeys;
-  readonly guard: CompareInit;
+  readonly guards: readonly [CompareInit];
   readonly began: Tenure['began'];
   readonly unsureCells: Set<string>;
   readonly doubts: Doubts;
@@ -60,7 +60,7 @@ export class Lane implements LaneAccess {
   /** The cells that are loaded or have work, by their names. */
   readonly #cells = new Map<string, Cell>();
   /** The cells that the current response of the watch has changed. */
-  readonly #changed = new Set<Cell>();
+  readonly #changed: Cell[] = [];
   readonly #search: SendSearch;
   readonly #wakeUps: WakeUps;
   /** The `nameOf` each prefix. */
@@ -71,7 +71,7 @@ export class Lane implements LaneAccess {
     this.serving = serving;
     this.resource = resource;
     this.keys = keys;
-    this.guard = resource.guard();
+    this.guards = [resource.guard()];
     this.began = began;
     this.unsureCells = unsureCells;
     this.doubts = doubts;
@@ -148,25 +148,28 @@ export class Lane implements LaneAccess {
   #apply(change: Change): void {
     const { name, entry } = change;
     const { calls, sends, cells, due } = this.#names;
-    if (hasPrefix(name, due)) return this.#wakeUps.apply(change);
-    const prefix = [cells, sends, calls].find((one) => hasPrefix(name, one));
-    if (prefix === undefined) return;
+    const prefix = hasPrefix(name, cells) ? cells : hasPrefix(name, sends) ? sends : calls;
+    if (prefix === calls && !hasPrefix(name, calls)) return void (hasPrefix(name, due) && this.#wakeUps.apply(change));
     let cell = this.#cells.get(this.#nameAt(name, prefix.length) ?? '');
     if (cell === undefined && entry !== undefined && prefix !== cells) {
-      const isCrowded = this.places.isCrowded || this.#changed.size >= CHANGED_CELLS_MAX;
-      if (prefix === sends && isCrowded) return this.#search.request();
+      const isCrowded = this.places.isCrowded || this.#changed.length >= CHANGED_CELLS_MAX;
+      if (prefix === sends && isCrowded) return this.inContext(() => this.#search.request());
       cell = this.#cellAt(name, prefix.length);
     }
     if (cell === undefined) return;
     if (prefix === cells) cell.backlog.onContents(change);
     else if (prefix === sends) cell.backlog.onSend(change);
     else cell.backlog.onCall(change);
-    this.#changed.add(cell);
+    if (!cell.isChanged) this.#changed.push(cell);
+    cell.isChanged = true;
   }
 
   #reviewChanged(): void {
-    for (const cell of this.#changed) cell.review();
-    this.#changed.clear();
+    for (const cell of this.#changed) {
+      cell.isChanged = false;
+      cell.review();
+    }
+    this.#changed.length = 0;
   }
 
   /** Returns whether the send's cell is new in memory. */

@@ -44,7 +44,8 @@ export interface LaneAccess {
   readonly serving: Serving;
   readonly resource: OwnedResource;
   readonly keys: LaneKeys;
-  readonly guard: CompareInit;
+  /** The guard of its ownership. */
+  readonly guards: readonly [CompareInit];
   /** When the worker has acquired the lane. */
   readonly began: { readonly atMs: number; readonly wallMs: number };
   /** The cells for which a commit without a response may have changed the timers, or may still do so. */
