@@ -15,7 +15,7 @@ export const servicesMutants: readonly Mutant[] = [
   mutant(
     'cell-commits-without-guard',
     "A cell's commit lacks the guard of its lane: a worker commits after it has lost the lane.",
-    { file: `${FOLDER}/commit/batch.ts`, find: 'guards: [lane.guard]', replace: 'guards: [lane.guard].slice(1)' },
+    { file: `${FOLDER}/commit/batch.ts`, find: 'this.lane.guards;', replace: 'this.lane.guards.slice(1);' },
   ),
   mutant(
     'result-before-its-commit',
@@ -35,7 +35,7 @@ export const servicesMutants: readonly Mutant[] = [
       find: 'if (!hadNoEffect(error)) this.#unknownOutcome = error;',
       replace: `if (!hadNoEffect(error)) this.#unknownOutcome = error;
       if (!hadNoEffect(error) && this.#sendCommit !== undefined)
-        for (const [name, { value }] of contents.writes) if (value) Object.defineProperty(reads.get(name) ?? {}, 'value', { value, configurable: true });`,
+        for (const [name, { value }] of contents.writes) if (value) Object.defineProperty(this.#source.reads.get(name) ?? {}, 'value', { value, configurable: true });`,
     },
   ),
   mutant(
@@ -57,8 +57,8 @@ export const servicesMutants: readonly Mutant[] = [
     "When the server refuses a shared request for one cell's commit, the others count as applied: their effects are dropped.",
     {
       file: `${FOLDER}/commit/shared-commits.ts`,
-      find: 'withLowestReserve(requests), options)',
-      replace: `withLowestReserve(requests), options).catch((error: { code: number }) => {
+      find: '{ ...options, isRaw: true })',
+      replace: `{ ...options, isRaw: true }).catch((error: { code: number }) => {
         if (requests.length === 1 || ![3, 5].includes(error.code)) throw error;
         const applied = { succeeded: true, header: { revision: Number.MAX_SAFE_INTEGER } } as TxnResponse;
         return requests.map(() => ({ ...applied, responses: [] }));
@@ -70,8 +70,8 @@ export const servicesMutants: readonly Mutant[] = [
     'All commits of a shared request get the outcome of the first: a conflict is taken for a success.',
     {
       file: `${FOLDER}/commit/shared-commits.ts`,
-      find: 'withLowestReserve(requests), options)',
-      replace: 'withLowestReserve(requests), options).then((all) => all.fill(all[0] as TxnResponse))',
+      find: '{ ...options, isRaw: true })',
+      replace: '{ ...options, isRaw: true }).then((all) => all.fill(all[0] as TxnResponse))',
     },
   ),
   mutant('lane-runs-one-cell', 'A lane runs one cell at a time: a slow method holds up the other cells.', {

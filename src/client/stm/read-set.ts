@@ -1,7 +1,7 @@
 // What an attempt has read: one snapshot of the store, and the comparisons with which its commit verifies that snapshot.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
-import { type CompareInit, CompareTarget } from '../../../proto/gen/rpc.js';
+import { type CompareInit, CompareResult, CompareTarget } from '../../../proto/gen/rpc.js';
 import { keyOfName } from '../base/bytes.js';
 import { withEither } from '../base/cancellation.js';
 import type { CallOptions } from '../connection/options.js';
@@ -64,7 +64,12 @@ export class ReadSet {
     const comparisons: CompareInit[] = [];
     this.#entries.forEach((read, name) => {
       const key = known?.get(name)?.key ?? keyOfName(name);
-      comparisons.push({ key, target: CompareTarget.MOD, modRevision: read?.modRevision ?? 0 });
+      comparisons.push({
+        key,
+        target: CompareTarget.MOD,
+        result: CompareResult.EQUAL,
+        modRevision: read?.modRevision ?? 0,
+      });
     });
     return comparisons;
   }

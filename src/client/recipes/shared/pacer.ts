@@ -22,6 +22,8 @@ const USELESS_WAITS_MAX = 4;
 /** A trial fails if its arrivals fall short of the expected ones by this share, and by this many standard deviations. */
 const SHORTFALL_SHARE = 0.03;
 const SHORTFALL_DEVIATIONS = 2;
+/** A long trial checks its rate hundreds of times, and would otherwise fail by chance. */
+const SHORTFALL_DEVIATIONS_PROVEN = 4;
 
 interface Trial {
   readonly endMs: number;
@@ -108,7 +110,8 @@ export class Pacer {
     const expected = measuredCount * ratio;
     // Both counts are taken to be those of random arrivals, whose variance equals their mean.
     const deviation = Math.sqrt(expected * (1 + ratio));
-    return expected - this.#count > SHORTFALL_SHARE * expected + SHORTFALL_DEVIATIONS * deviation;
+    const deviations = this.#level > 0 ? SHORTFALL_DEVIATIONS_PROVEN : SHORTFALL_DEVIATIONS;
+    return expected - this.#count > SHORTFALL_SHARE * expected + deviations * deviation;
   }
 
   #begin(trial: Trial | undefined, nowMs: number): void {
