@@ -35,7 +35,7 @@ export const servicesMutants: readonly Mutant[] = [
       find: 'if (!hadNoEffect(error)) this.#unknownOutcome = error;',
       replace: `if (!hadNoEffect(error)) this.#unknownOutcome = error;
       if (!hadNoEffect(error) && this.#sendCommit !== undefined)
-        for (const [name, { value }] of contents.writes) if (value) Object.defineProperty(this.#source.reads.get(name) ?? {}, 'value', { value, configurable: true });`,
+        for (const [name, { value }] of contents.writes) if (value) Object.defineProperties(this.#source.reads.get(name) ?? {}, { value: { value, configurable: true }, json: { value, configurable: true } });`,
     },
   ),
   mutant(

@@ -1,6 +1,6 @@
 // The puts of an attempt whose bytes are not known at once: the validator is asynchronous, or the value that they replace is unread.
 
-import { nameOf } from '../base/bytes.js';
+import { keyOfName, nameOf } from '../base/bytes.js';
 import { TXN_OPERATIONS_MAX } from '../base/limits.js';
 import { when } from '../kv/txn.js';
 import { type AttemptInternals, internalsOf } from '../stm/internals.js';
@@ -87,8 +87,8 @@ export class PendingPuts {
       throw new RangeError(TOO_MANY);
     for (const { names: spanned, revision } of this.#spans.values()) {
       const [first = '', last = first] = [spanned.sort().at(0), spanned.at(-1)];
-      const unchanged = when.modRevision(Buffer.from(first, 'latin1'), '<', revision + 1);
-      reads.expect(JSON.stringify([first, last]), () => when.all(unchanged, Buffer.from(`${last}\0`, 'latin1')));
+      const unchanged = when.modRevision(keyOfName(first), '<', revision + 1);
+      reads.expect(JSON.stringify([first, last]), () => when.all(unchanged, keyOfName(`${last}\0`)));
     }
   }
 

@@ -1,13 +1,12 @@
 // The comparisons that verify the direct reads of the keys that an attempt writes.
 
+import { keyOfName } from '../base/bytes.js';
 import type { DirectRead } from '../connection/direct-reads.js';
 import { when } from '../kv/txn.js';
 import type { ReadSet } from './read-set.js';
 
 /** A method whose commit would have more comparisons than this compares one range for each response or scan. */
 const SINGLE_COMPARISONS_MAX = 100;
-
-const keyOf = (name: string): Buffer => Buffer.from(name, 'latin1');
 
 /**
  * Adds the comparisons to `reads`. Keys are given as their `nameOf`. Only a method can write more keys than a commit can compare.
@@ -24,11 +23,11 @@ export function expectUnchanged(reads: ReadSet, direct: ReadonlyMap<string, Dire
     if (first === last) expectKey(reads, first, direct.get(first)?.modRevision ?? 0);
     else
       reads.expect(JSON.stringify([first, last, revision]), () =>
-        when.all(when.modRevision(keyOf(first), '<', revision + 1), keyOf(`${last}\0`)),
+        when.all(when.modRevision(keyOfName(first), '<', revision + 1), keyOfName(`${last}\0`)),
       );
   }
 }
 
 function expectKey(reads: ReadSet, name: string, modRevision: number): void {
-  reads.expect(`direct ${modRevision} ${name}`, () => when.modRevision(keyOf(name), '=', modRevision));
+  reads.expect(`direct ${modRevision} ${name}`, () => when.modRevision(keyOfName(name), '=', modRevision));
 }

@@ -1,6 +1,7 @@
 // Refuses mistakes in the function of an attempt: a missing await, a late write, a lost update, an ignored failure of a read.
 
 import { Code, errors, RpcError } from '../../errors.js';
+import { textOfName } from '../base/bytes.js';
 import type { Connection } from '../connection/connection.js';
 import type { CallOptions } from '../connection/options.js';
 import { LostUpdates } from './lost-update.js';
@@ -18,7 +19,7 @@ const ENDED = 'the attempt has ended: use it only inside the function of atomica
 
 const lostUpdate = (name: string): TypeError =>
   new TypeError(
-    `the key ${JSON.stringify(Buffer.from(name, 'latin1').toString())} was written since this task read it, and that write would be lost, so nothing is committed: await one update of a key before the next, or read it again through the transaction before writing it`,
+    `the key ${JSON.stringify(textOfName(name))} was written since this task read it, and that write would be lost, so nothing is committed: await one update of a key before the next, or read it again through the transaction before writing it`,
   );
 
 export const isDenied = (error: unknown): boolean => error instanceof RpcError && error.code === Code.permissionDenied;

@@ -1,7 +1,7 @@
 // Keeps the retries of a transaction from repeating a direct write of its function (docs/design/recipes.md).
 
 import { clientErrors } from '../../errors.js';
-import { nameOf } from '../base/bytes.js';
+import { nameOf, textOfName } from '../base/bytes.js';
 import type { Connection } from '../connection/connection.js';
 import type { WriteScope } from '../connection/direct-writes.js';
 import { contains, type Range, rangesOf } from '../connection/written-ranges.js';
@@ -82,6 +82,6 @@ export class NoSelfConflict implements RetryRule {
     if (this.#latest === undefined) return;
     const { reads, written } = this.#latest;
     const name = reads.entries.keys().find((read) => written.some((range) => contains(range, this.#prefix + read)));
-    if (name !== undefined) throw clientErrors.conflictsWithItself(Buffer.from(name, 'latin1').toString());
+    if (name !== undefined) throw clientErrors.conflictsWithItself(textOfName(name));
   }
 }

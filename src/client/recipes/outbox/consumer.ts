@@ -13,16 +13,18 @@ import { pause, persistently } from '../../base/timing.js';
 import { op, when } from '../../kv/txn.js';
 import type { HeldLock } from '../../locks/lock.js';
 import { checkAttempt } from '../../stm/stm.js';
-import { firstEvent } from '../../watch/watcher.js';
 import { runHandler } from '../shared/full-store.js';
 import { Pacer } from '../shared/pacer.js';
 import { recordOf, type Space } from '../shared/space.js';
 import { takeTurn } from '../shared/turns.js';
 import { startHandler } from '../shared/worker.js';
+import { Arrivals } from './arrivals.js';
 import { oldestMessages } from './commit-order.js';
 import type { OutboxBatch } from './message.js';
 import { MESSAGES } from './status.js';
 
+/** With more messages in a round, a watch would only fetch each of them a second time. */
+const WATCHED_MESSAGES_MAX = 8;
 export const BATCH_MESSAGES_MAX = TXN_OPERATIONS_MAX / 2;
 /** The size of a batch whose messages are as large as the largest of the previous batch. */
 const BATCH_BYTES = 1024 * 1024;
@@ -63,6 +65,7 @@ export class Consumer<T> {
   readonly #receiver: Receiver<T>;
   readonly #stop: AbortSignal | undefined;
   readonly #pacer: Pacer;
+  readonly #arrivals: Arrivals;
   /** Messages that the handler has accepted, and that may still exist. Empty when the deliveries of a batch begin. */
   readonly #unacknowledged = new Set<KeyValue>();
   /** It starts at 1, so that a message which makes its batch fail ends up alone. */
@@ -76,10 +79,15 @@ export class Consumer<T> {
     this.#receiver = receiver;
     this.#stop = stop;
     this.#pacer = new Pacer(space.environment);
+    this.#arrivals = new Arrivals(space);
   }
 
   /** Resolves when it is stopped, or at the first failure. Rejects if the lock is lost or a request is refused. */
-  async run(): Promise<Failure | undefined> {
+  run(): Promise<Failure | undefined> {
+    return this.#consume().finally(() => this.#arrivals.close());
+  }
+
+  async #consume(): Promise<Failure | undefined> {
     const { environment } = this.#space;
     let restMs = 0;
     while (!this.#isStopped) {
@@ -127,9 +135,9 @@ export class Consumer<T> {
       // The first read finds the messages that have arrived during the previous round.
       if (kvs.length > 0) pacer.arrive(kvs.length, isFirstRead);
       if (rests && isFirstRead) pacer.waited(kvs.length);
+      if (kvs.length > WATCHED_MESSAGES_MAX) this.#arrivals.close();
       if (kvs.length > 0) return kvs;
-      const from = { startRevision: revision + 1, ignoreDeletes: true, signal: stop };
-      await firstEvent(space.watch.prefix(space.prefix(MESSAGES), from));
+      await this.#arrivals.after(revision, stop);
     }
   }
 

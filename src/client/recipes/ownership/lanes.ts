@@ -12,7 +12,7 @@ export const LANES: readonly string[] = Array.from(
 
 const LANE_IDS: ReadonlySet<string> = new Set(LANES);
 
-export const isLane = (resource: string): boolean => LANE_IDS.has(resource);
+export const isLane = (resource: string): boolean => resource.startsWith('.') && LANE_IDS.has(resource);
 
 /** The resource whose owner serves `id` in a group that has a service. `id` is a cell, or already a lane. */
 export const laneFor = (id: string): string => (isLane(id) ? id : laneOf(id));

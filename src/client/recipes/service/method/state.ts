@@ -2,7 +2,7 @@
 
 import { serviceErrors } from '../../../../errors/service.js';
 import { refuseOptions, trailingOptions } from '../../../base/arguments.js';
-import { keyOfName, nameOfText, prefixEnd } from '../../../base/bytes.js';
+import { keyOfName, nameOfText, prefixEnd, textOfName } from '../../../base/bytes.js';
 import { PendingPuts } from '../../../collection/attempt-puts.js';
 import { type Codec, onErrorOf, type ReplaceOptions, replaceOptions, valuesOf } from '../../../collection/codec.js';
 import { type Decoded, type InvalidValueError, unwrap } from '../../../collection/decoded.js';
@@ -10,7 +10,7 @@ import { when } from '../../../kv/txn.js';
 import { type AttemptInternals, internalsOf } from '../../../stm/internals.js';
 import type { StmAttempt } from '../../../stm/stm.js';
 import type { Memory, Table } from '../reads/memory.js';
-import { assume, writtenNames } from './cached-reads.js';
+import { assume, assumeJson, writtenNames } from './cached-reads.js';
 import type { StateUse } from './state-use.js';
 
 const STATE_VALUES_MAX = 10_000;
@@ -51,12 +51,21 @@ export class CellCollection<T, Input = T> {
   }
 
   #read(name: string): Uint8Array | undefined {
+    return assume(this.#internals, name, this.#table.get(name), this.#lookUp(name));
+  }
+
+  #readJson(name: string): string | Uint8Array | undefined {
+    return assumeJson(this.#internals, name, this.#table.get(name), this.#lookUp(name));
+  }
+
+  /** Returns whether the commit compares the key singly. */
+  #lookUp(name: string): boolean {
     const { reads, writes } = this.#internals;
     const isNew = !reads.has(name) && writes.visible(name) === undefined;
     const isCompared = this.#use.comparedLookups < COMPARED_LOOKUPS_MAX;
     if (isNew && isCompared) this.#use.comparedLookups++;
     else if (isNew) this.#compareAll();
-    return assume(this.#internals, name, this.#table.get(name), isCompared);
+    return isCompared;
   }
 
   /** A put keeps the lease of its key. The commit finds it out by itself only for a key that it compares singly. */
@@ -92,14 +101,14 @@ export class CellCollection<T, Input = T> {
   get(id: string): T | undefined {
     const name = this.#nameOf(id);
     this.#internals.misuse.onRead(name);
-    const bytes = this.#read(name);
-    return bytes && unwrap(this.#codec.decodeNow(id, bytes));
+    const json = this.#readJson(name);
+    return json === undefined ? undefined : unwrap(this.#codec.decodeNow(id, json));
   }
 
   has(id: string): boolean {
     const name = this.#nameOf(id);
     this.#internals.misuse.onRead(name);
-    return this.#read(name) !== undefined;
+    return this.#readJson(name) !== undefined;
   }
 
   /**
@@ -155,7 +164,7 @@ export class CellCollection<T, Input = T> {
 
   *#decoded(): Generator<[string, Decoded<T>]> {
     for (const [name, bytes] of this.#all()) {
-      const id = this.#codec.idOf(keyOfName(name));
+      const id = textOfName(name.slice(this.#prefix.length));
       this.#internals.misuse.onPass(name);
       yield [id, this.#codec.decodeNow(id, bytes)];
     }

@@ -1,13 +1,13 @@
 // A collection of a cell's state that is only read: by a query, or by a method that peeks.
 
 import { refuseOptions } from '../../../base/arguments.js';
-import { keyOfName, nameOfText } from '../../../base/bytes.js';
+import { nameOfText, textOfName } from '../../../base/bytes.js';
 import { type Codec, onErrorOf, valuesOf } from '../../../collection/codec.js';
 import { type Decoded, type InvalidValueError, unwrap } from '../../../collection/decoded.js';
 import { internalsOf } from '../../../stm/internals.js';
 import type { MisuseDetector } from '../../../stm/misuse.js';
 import type { StmAttempt } from '../../../stm/stm.js';
-import { assume, writtenNames } from '../method/cached-reads.js';
+import { assumeJson, writtenNames } from '../method/cached-reads.js';
 import type { Memory } from './memory.js';
 
 /** The reading half of `CellCollection`. It sends no request, and no commit depends on what it returns. */
@@ -26,12 +26,12 @@ export class CellView<T> {
     this.#attempt = attempt;
   }
 
-  #read(name: string): Uint8Array | undefined {
+  #read(name: string): string | Uint8Array | undefined {
     const kv = this.#memory.table(this.#prefix).get(name);
-    return this.#attempt === undefined ? kv?.value : assume(internalsOf(this.#attempt), name, kv, false);
+    return this.#attempt === undefined ? kv?.json : assumeJson(internalsOf(this.#attempt), name, kv, false);
   }
 
-  #bytesOf(id: string): Uint8Array | undefined {
+  #jsonOf(id: string): string | Uint8Array | undefined {
     const name = nameOfText(this.#codec.keyOf(id));
     this.#misuse?.onRead(name);
     return this.#read(name);
@@ -43,12 +43,12 @@ export class CellView<T> {
 
   /** Throws InvalidValueError if the stored value does not fit. */
   get(id: string): T | undefined {
-    const bytes = this.#bytesOf(id);
-    return bytes && unwrap(this.#codec.decodeNow(id, bytes));
+    const json = this.#jsonOf(id);
+    return json === undefined ? undefined : unwrap(this.#codec.decodeNow(id, json));
   }
 
   has(id: string): boolean {
-    return this.#bytesOf(id) !== undefined;
+    return this.#jsonOf(id) !== undefined;
   }
 
   /** The number of values, including invalid ones. */
@@ -69,21 +69,21 @@ export class CellView<T> {
   }
 
   *#decoded(): Generator<[string, Decoded<T>]> {
-    for (const [name, bytes] of this.#all()) {
-      const id = this.#codec.idOf(keyOfName(name));
+    for (const [name, json] of this.#all()) {
+      const id = textOfName(name.slice(this.#prefix.length));
       this.#misuse?.onPass(name);
-      yield [id, this.#codec.decodeNow(id, bytes)];
+      yield [id, this.#codec.decodeNow(id, json)];
     }
   }
 
-  *#all(): Generator<[string, Uint8Array]> {
+  *#all(): Generator<[string, string | Uint8Array]> {
     // The copy may change while a method awaits something, and the iteration must end all the same.
     const names = new Set(this.#memory.table(this.#prefix).keys());
     for (const name of this.#attempt === undefined ? [] : writtenNames(internalsOf(this.#attempt)))
       if (name.startsWith(this.#prefix) && name !== this.#prefix) names.add(name);
     for (const name of names) {
-      const bytes = this.#read(name);
-      if (bytes !== undefined) yield [name, bytes];
+      const json = this.#read(name);
+      if (json !== undefined) yield [name, json];
     }
   }
 }
