@@ -44,6 +44,8 @@ export type Intake = 'all' | 'displaced' | 'trial' | 'last' | 'none';
 
 export interface Capacity extends Traits {
   readonly resourcesMax?: number | undefined;
+  /** Which resources count against `resourcesMax`. By default, all do. */
+  readonly isCapped?: (resource: string) => boolean;
   readonly intake?: Intake;
 }
 
@@ -81,6 +83,9 @@ interface Resource extends Traits {
 interface Worker extends Traits {
   readonly id: string;
   readonly resourcesMax: number;
+  readonly isCapped: (resource: string) => boolean;
+  /** Invariant: the number of capped IDs in `assigned`. */
+  capped: number;
   readonly intake: Intake;
   /** Invariant: the sum of the weights in `classes`. */
   load: number;
@@ -92,8 +97,8 @@ interface Worker extends Traits {
   readonly classes: Map<string, Set<Resource>>;
 }
 
-const roomOf = ({ assigned, outgoing, resourcesMax }: Worker): number => resourcesMax - assigned.size - outgoing.size;
-const hasRoom = (worker: Worker): boolean => roomOf(worker) > 0;
+const roomOf = ({ capped, outgoing, resourcesMax }: Worker): number => resourcesMax - capped - outgoing.size;
+const hasRoom = (worker: Worker, id: string): boolean => roomOf(worker) > 0 || !worker.isCapped(id);
 const isHealthy = ({ intake }: Worker): boolean => intake === 'all' || intake === 'displaced';
 const evensOut = ({ intake, assigned }: Worker): boolean =>
   intake === 'all' || (intake === 'trial' && assigned.size === 0);
@@ -128,10 +133,10 @@ export class Balancer {
     this.#workers.delete(id);
     this.#workerWeight += (traits?.weight ?? 0) - (old?.weight ?? 0);
     if (traits === undefined) return;
-    const { weight, zone, resourcesMax = Number.POSITIVE_INFINITY, intake = 'all' } = traits;
+    const { weight, zone, resourcesMax = Number.POSITIVE_INFINITY, isCapped = () => true, intake = 'all' } = traits;
     const outgoing = old?.outgoing ?? new Set<string>();
-    const counts = { load: 0, outgoing, assigned: new Set<string>(), classes: new Map() };
-    this.#workers.set(id, { id, weight, zone, resourcesMax, intake, ...counts });
+    const counts = { load: 0, capped: 0, outgoing, assigned: new Set<string>(), classes: new Map() };
+    this.#workers.set(id, { id, weight, zone, resourcesMax, isCapped, intake, ...counts });
     for (const resource of assigned) this.setAssigned(id, resource, true);
   }
 
@@ -160,6 +165,7 @@ export class Balancer {
       worker.assigned.add(id);
       assignees.push(worker);
     } else worker.assigned.delete(id);
+    if (worker.isCapped(id)) worker.capped += isAssigned ? 1 : -1;
     if (assignees.length > 0) this.#assignees.set(id, assignees);
     else this.#assignees.delete(id);
     this.#review(id);
@@ -294,7 +300,7 @@ export class Balancer {
 
   /** A draining worker keeps what no other can take. A worker above its cap gives up the excess in any case. */
   *#evict(from: Worker): Generator<Move> {
-    const isAboveCap = (): boolean => from.assigned.size > from.resourcesMax;
+    const isAboveCap = (): boolean => from.capped > from.resourcesMax;
     if (from.intake !== 'none' && !isAboveCap()) return;
     for (const resource of resourcesOf(from).sort(heaviestFirst)) {
       const to = this.#cheapest(resource, isHealthy);
@@ -360,13 +366,13 @@ export class Balancer {
       // Outside its zone, the penalty would bring the resource back whenever its pin ends.
       const staysIn = resource.zone !== '' && resource.zone === from.zone ? from.zone : undefined;
       for (const to of open) {
-        if (to === from || !hasRoom(to) || (staysIn !== undefined && to.zone !== staysIn)) continue;
+        if (to === from || !hasRoom(to, resource.id) || (staysIn !== undefined && to.zone !== staysIn)) continue;
         const light = resourcesOf(to).filter(({ weight }) => weight * LIGHTER_TIMES <= resource.weight);
         const lightLoad = light.reduce((sum, { weight }) => sum + weight, 0);
         const cost = this.#cost(resource, to, to.load - lightLoad);
         // The relieved worker must be able to take light resources of the same weight in return.
         const returned = (light.length * resource.weight) / lightLoad;
-        if (cost >= least || lightLoad < resource.weight || from.assigned.size + returned > from.resourcesMax) continue;
+        if (cost >= least || lightLoad < resource.weight || from.capped + returned > from.resourcesMax) continue;
         least = cost;
         best = to;
       }
@@ -381,7 +387,7 @@ export class Balancer {
     let least = Number.POSITIVE_INFINITY;
     for (const worker of this.#workers.values()) {
       const cost = this.#cost(resource, worker, worker.load);
-      if (cost >= least || !hasRoom(worker) || !isEligible(worker)) continue;
+      if (cost >= least || !hasRoom(worker, resource.id) || !isEligible(worker)) continue;
       least = cost;
       cheapest = worker;
     }

@@ -196,7 +196,9 @@ export class Planner {
   }
 
   #offer(id: string, worker: Member): void {
-    this.#balancer.setWorker(id, { ...worker, intake: this.#intakeOf(worker) });
+    // The cap of a service's worker counts only lanes, so that it always has room for the cells of old callers. [compat:data]
+    const cap = worker.service === undefined ? {} : { isCapped: isLane };
+    this.#balancer.setWorker(id, { ...worker, ...cap, intake: this.#intakeOf(worker) });
   }
 
   /** The model is left unchanged until `apply` reports the writes. */
