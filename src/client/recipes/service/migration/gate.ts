@@ -1,5 +1,8 @@
 // Keeps the callers, senders and queries of one process away from a group whose keys have not been moved yet. They would take its
 // cells for empty, and miss the results of earlier calls. [compat:data]
+//
+// The gate stays open only for a group whose format is current. In one that no worker has served, an old one may still start. There,
+// each call passes only after a look that has begun after the call.
 
 import { serviceErrors } from '../../../../errors/service.js';
 import { clientErrors, type RpcError } from '../../../../errors.js';
@@ -17,11 +20,13 @@ interface Waiter {
   /** A call without a timeout of its own ends with the first request that fails. */
   readonly outlastsOutage: boolean;
   readonly end: (error?: unknown) => void;
+  /** Creates the error for what the last look has found, if that has begun after the call. */
+  obstacle?: (() => RpcError) | undefined;
 }
 
 export class UpgradeGate {
   readonly #access: GroupAccess;
-  /** A revision at which the group was found to be current. It is 0 before that. */
+  /** That of the last look which has let calls pass. */
   revision = 0;
   /** The revision since which all keys are in lanes. It is 0 for a group that no worker had served. */
   completeRevision = 0;
@@ -29,8 +34,8 @@ export class UpgradeGate {
   #binding: GroupAccess['connection']['binding'];
   readonly #waiters = new Set<Waiter>();
   #isLooking = false;
-  /** Creates the error that says why the last look has not let the calls pass. */
-  #obstacle: (() => RpcError) | undefined;
+  /** Why the last look has not let the calls pass. */
+  #cause: unknown;
 
   constructor(access: GroupAccess) {
     this.#access = access;
@@ -38,7 +43,7 @@ export class UpgradeGate {
 
   /** Returns undefined once the group is known to be current. Concurrent calls share their requests, and resolve in their order. */
   pass({ timeoutMs, signal }: CallOptions): Promise<void> | undefined {
-    if (this.revision > 0 && this.#binding?.isOver !== true) return undefined;
+    if (this.completeRevision > 0 && this.#binding?.isOver !== true) return undefined;
     if (signal?.aborted === true) return Promise.reject(clientErrors.canceled());
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const end = (error?: unknown): void => {
@@ -48,9 +53,9 @@ export class UpgradeGate {
       if (error === undefined) resolve();
       else reject(error);
     };
-    const waiter = { outlastsOutage: timeoutMs !== undefined, end };
+    const waiter: Waiter = { outlastsOutage: timeoutMs !== undefined, end };
     const timer = this.#access.connection.environment.after(timeoutMs ?? CALL_TIMEOUT_MS_DEFAULT, () =>
-      end(this.#obstacle?.() ?? serviceErrors.formatNotRead()),
+      end(waiter.obstacle?.() ?? serviceErrors.formatNotRead(this.#cause)),
     );
     const stopListening = whenAborted(signal, () => end(clientErrors.canceled()));
     this.#waiters.add(waiter);
@@ -61,14 +66,21 @@ export class UpgradeGate {
   async #lookWhileAnyWaits(): Promise<void> {
     const { connection } = this.#access;
     this.#isLooking = true;
-    this.#obstacle = undefined;
+    this.#cause = undefined;
     while (this.#waiters.size > 0) {
       try {
-        this.#obstacle = await this.#look();
-        if (this.#obstacle === undefined) for (const { end } of this.#waiters) end();
+        const earlier = [...this.#waiters];
+        const obstacle = await this.#look();
+        this.#cause = obstacle?.();
+        for (const waiter of earlier) waiter.obstacle = obstacle;
+        if (obstacle === undefined) {
+          for (const { end } of this.completeRevision > 0 ? this.#waiters : earlier) end();
+          continue;
+        }
       } catch (error) {
         const mayPass = isTransient(error) && !connection.closed;
-        this.#obstacle = () => serviceErrors.formatNotRead(error);
+        this.#cause = error;
+        for (const waiter of this.#waiters) waiter.obstacle = undefined;
         for (const { end, outlastsOutage } of this.#waiters) if (!mayPass || !outlastsOutage) end(error);
       }
       if (this.#waiters.size > 0) await pause(connection.environment, POLL_MS);
@@ -76,7 +88,7 @@ export class UpgradeGate {
     this.#isLooking = false;
   }
 
-  /** Opens the gate, or resolves to the obstacle. */
+  /** Resolves to the obstacle, if there is one. */
   async #look(): Promise<(() => RpcError) | undefined> {
     const { connection, layout } = this.#access;
     const { binding } = connection;
