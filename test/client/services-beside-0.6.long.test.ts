@@ -11,7 +11,7 @@ import { clientOf, hasRelease, RELEASE_0_6 } from '../support/harness/release.js
 import { LONG_WAIT, until } from '../support/harness/wait.js';
 
 const REUSED = { code: Code.invalidArgument, message: expect.stringContaining('with another input') };
-const MOVED = { retryable: false, code: Code.dataLoss };
+const MOVED = { name: 'InvalidValueError', message: expect.stringContaining('upgrade this program') };
 const FENCED = { code: Code.failedPrecondition, message: expect.stringContaining('upgrade this program') };
 const PATIENT = { timeoutMs: 120_000 };
 
@@ -20,19 +20,31 @@ type Release = 'old' | 'new';
 const bankOf = (client: Client, name: string) =>
   client.ownership.group(name).service({
     state: { log: typed<number[]>() },
+    stored: { receipts: typed<number>() },
     methods: {
       pay({ log }, cents: number) {
+        if (cents < 0) throw new Error('declined');
         log.put('all', [...(log.get('all') ?? []), cents]);
         return cents;
       },
     },
-    queries: { paid: ({ log }) => log.get('all') ?? [] },
+    queries: {
+      paid: ({ log }) => log.get('all') ?? [],
+      logs: ({ log }) => [...log.values()],
+      receipt: ({ receipts }, id: string) => receipts.get(id),
+    },
   });
 
 describe.runIf(hasRelease(RELEASE_0_6))('beside 0.6.0', () => {
   let cluster: Awaited<ReturnType<typeof startCluster>>;
   let clients: Record<Release, Client>;
   const banksOf = (name: string) => [bankOf(clients.old, name), bankOf(clients.new, name)] as const;
+
+  /** The worker fails after the migration, when it asks for its session. */
+  const migrateWithoutServing = (name: string): Promise<void> =>
+    expect(bankOf(clients.new, name).serve({ session: () => Promise.reject(new Error('no session')) })).rejects.toThrow(
+      'no session',
+    );
 
   beforeAll(async () => {
     const OldClient = await clientOf(RELEASE_0_6);
@@ -53,11 +65,10 @@ describe.runIf(hasRelease(RELEASE_0_6))('beside 0.6.0', () => {
     await oldWorker.close();
     await old.send('a').pay(2, { id: 'sent' });
     const waiting = old.at('a').pay(3, { id: 'waiting', ...PATIENT });
-    const ended = expect(waiting).rejects.toMatchObject(MOVED);
     await until('the call waits', () => clients.new.kv.get('ids/a/owner/calls/pay/waiting'));
 
     await using _ = await bank.serve();
-    await ended;
+    expect(await waiting).toBe(3);
     await bank.send('a').pay(2, { id: 'sent' });
     await expect(bank.send('a').pay(9, { id: 'sent' })).rejects.toMatchObject(REUSED);
     expect(await bank.at('a').pay(1, { id: 'called', ...PATIENT })).toBe(1);
@@ -65,19 +76,85 @@ describe.runIf(hasRelease(RELEASE_0_6))('beside 0.6.0', () => {
     await bank.at('a').pay(4, { id: 'new', ...PATIENT });
 
     expect(await old.at('a').pay(1, { id: 'called' })).toBe(1);
-    await expect(old.at('a').pay(4, { id: 'new', ...PATIENT })).rejects.toMatchObject(MOVED);
+    expect(await old.at('a').pay(4, { id: 'new', ...PATIENT })).toBe(4);
     await old.send('a').pay(2, { id: 'sent' });
     await old.send('a').pay(5);
     await expect.poll(() => bank.at('a').paid(), LONG_WAIT).toEqual([1, 2, 3, 4, 5]);
   });
 
-  it('an old caller that repeats a moved call while no worker runs is not told that it had no effect', async () => {
+  it('an old caller that repeats a moved call while no worker runs gets its result', async () => {
     const [old, bank] = banksOf('repeated');
     const worker = await bank.serve();
-    await expect(old.at('a').pay(1, { id: 'once', ...PATIENT })).rejects.toMatchObject(MOVED);
+    expect(await old.at('a').pay(1, { id: 'once', ...PATIENT })).toBe(1);
     await expect.poll(() => bank.at('a').paid(), LONG_WAIT).toEqual([1]);
     await worker.close();
-    await expect(old.at('a').pay(1, { id: 'once' })).rejects.toMatchObject(MOVED);
+    expect(await old.at('a').pay(1, { id: 'once' })).toBe(1);
+  });
+
+  it('an old send with the ID of a moved call runs if that call fails, and not if it succeeds', async () => {
+    const [old, bank] = banksOf('resent');
+    const calls = Promise.allSettled([-1, 2].map((cents) => old.at('a').pay(cents, { id: `${cents}`, ...PATIENT })));
+    await until('the calls wait', async () => (await clients.new.kv.prefix('resent/a/owner/calls/')).count === 2);
+    await migrateWithoutServing('resent');
+    await old.send('a').pay(1, { id: '-1' });
+    await old.send('a').pay(2, { id: '2' });
+    await using _ = await bank.serve();
+    expect(await calls).toMatchObject([{ reason: { message: 'declined' } }, { value: 2 }]);
+    await expect.poll(() => bank.at('a').paid(), LONG_WAIT).toEqual([2, 1]);
+
+    await expect(old.at('a').pay(-1, { id: 'later', ...PATIENT })).rejects.toThrow('declined');
+    await old.send('a').pay(3, { id: 'later' });
+    await expect.poll(() => bank.at('a').paid(), LONG_WAIT).toEqual([2, 1, 3]);
+  });
+
+  it('an old call that is withdrawn after its move has no effect', async () => {
+    const [old, bank] = banksOf('withdrawn');
+    const cancelling = new AbortController();
+    const call = old.at('a').pay(1, { id: 'x', signal: cancelling.signal, ...PATIENT });
+    await until('the call waits', () => clients.new.kv.get('withdrawn/a/owner/calls/pay/x'));
+    await migrateWithoutServing('withdrawn');
+    cancelling.abort();
+    await expect(call).rejects.toMatchObject({ code: Code.canceled, message: expect.stringContaining('no effect') });
+    await using _ = await bank.serve();
+    await bank.at('a').pay(2, PATIENT);
+    expect(await bank.at('a').paid()).toEqual([2]);
+  });
+
+  it('the queries and collections of an old program throw at the values that have moved', async () => {
+    const [old, bank] = banksOf('readers');
+    const oldWorker = await old.serve();
+    await old.at('a').pay(1, PATIENT);
+    await oldWorker.close();
+    const { log, receipts } = old.collections('a');
+    await receipts.put('first', 1);
+    using cache = await log.cache({ onError: () => {} });
+    const following = log.follow('all');
+    expect((await following.next()).value).toEqual([1]);
+
+    await using _ = await bank.serve();
+    const reads = [
+      old.at('a').paid(),
+      old.at('a').logs(),
+      old.at('a').receipt('first'),
+      log.get('all'),
+      Array.fromAsync(receipts.scan()),
+      following.next(),
+      clients.old.atomically(async (tx) => log.in(tx).put('all', [...((await log.in(tx).get('all')) ?? []), 2])),
+    ];
+    for (const [i, one] of (await Promise.allSettled(reads)).entries())
+      expect(one, `read ${i}`).toMatchObject({ reason: MOVED });
+    await expect
+      .poll(async () => Promise.try(() => cache.get('all')).catch((error: unknown) => error), LONG_WAIT)
+      .toMatchObject(MOVED);
+    expect([await bank.at('a').paid(), await bank.at('a').receipt('first')]).toEqual([[1], 1]);
+  });
+
+  it('a new caller does not take a group for empty in which an old worker starts later', async () => {
+    const [old, bank] = banksOf('late');
+    expect(await bank.at('a').paid()).toEqual([]);
+    await using _ = await old.serve();
+    await old.at('a').pay(1, PATIENT);
+    await expect(bank.at('a').paid(undefined, { timeoutMs: 2_000 })).rejects.toThrow('keys or workers of 0.6.0');
   });
 
   it('the sends of an old caller keep their order throughout the upgrade', async () => {

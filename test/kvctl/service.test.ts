@@ -123,6 +123,17 @@ test('a cell has the owner of its lane, and lanes without an owner share a row',
   expect((await kvctl('doctor')).stdout).toContain('"unserved" has 64 lanes without an owner');
 });
 
+test('finish-upgrade deletes the tombstones of moved values, and no other key', async () => {
+  for (const key of ['old/a/stored/notes/1', 'old/a/mine']) await client.kv.put(key, '"kept"');
+  const service = client.ownership.group('old').service({ stored: { notes: typed<string>() }, methods: {} });
+  await (await service.serve()).close();
+  for (const count of [1, 0])
+    expect(await kvctl('service finish-upgrade old')).toMatchObject({ code: 0, stdout: `${count} removed\n` });
+  expect((await client.kv.prefix('old/a/')).kvs.map(({ key }) => Buffer.from(key).toString())).toEqual(['old/a/mine']);
+  expect(await service.collections('a').notes.get('1')).toBe('kept');
+  await client.kv.deletePrefix('old/');
+});
+
 test('a send takes effect once for its ID', async () => {
   for (const _ of [1, 2])
     expect(await kvctl('service send app/bank east pay 5 --id=s1')).toMatchObject({ code: 0, stdout: '1 sent\n' });

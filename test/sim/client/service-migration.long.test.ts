@@ -103,7 +103,7 @@ for (const seed of seeds(10))
       const move = async (name: string): Promise<void> => {
         const connection = cluster.connection(name);
         const access = { connection, kv: new Kv(connection), watches: client.watch, layout: new Layout('diary') };
-        const mover = new Mover(access, new AbortController().signal, () => sleep(random.below(3)));
+        const mover = new Mover(access, new AbortController().signal, { onMoved: () => sleep(random.below(3)) });
         await mover.move(oldKeysUnder(access, 'diary/', mover.send), Number.MAX_SAFE_INTEGER);
       };
       await Promise.all([move('first'), move('second')]);

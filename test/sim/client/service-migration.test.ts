@@ -3,8 +3,10 @@
 import { expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
-import { type Client, Code, type Session } from '../../../src/client/index.js';
+import { type Client, Code, type Session, typed } from '../../../src/client/index.js';
+import { Kv } from '../../../src/client/kv/kv.js';
 import { Layout } from '../../../src/client/recipes/ownership/layout.js';
+import { finishUpgrade } from '../../../src/client/recipes/service/migration/upgrade.js';
 import { inspectGroup } from '../../../src/client/recipes/service/status/status.js';
 import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import { cellKeys } from '../../support/service-keys.js';
@@ -48,27 +50,96 @@ it('gives a cell one wake-up, however many timers it has', () =>
     expect(await client.kv.getText(keys.wake)).toBe(String(DISTANT_MS));
   }));
 
-it('leaves an old caller its earlier results, and for a moved call one that it cannot replace', () =>
+it('gives an old caller its earlier results, and that of its waiting call in the commit of that call', () =>
   inScene(async ({ client, session, sleep }) => {
     const [diary, old] = [diaryOf(client), new OldProgram(client)];
     await old.call('a', 'hello', 'waiting', session.lease);
     await old.put('a/results/note/unread', { value: 1 }, session.lease);
     await diary.serve();
-    // An old caller would replace an error, and take an object for a success.
-    const note = await client.kv.getText('diary/a/results/note/waiting');
-    expect(JSON.parse(note as string)).toEqual(expect.stringContaining('the outcome is unknown'));
+    await sleep(1_000);
+    expect(await client.kv.getText('diary/a/results/note/waiting')).toBe('{"value":"hello"}');
+    const { modRevision } = (await client.kv.get(`${cellKeys('diary', 'a').state}log/all`)) ?? {};
+    expect(await client.kv.get('diary/a/results/note/waiting')).toMatchObject({ modRevision });
     expect(await client.kv.getText('diary/a/results/note/unread')).toBe('{"value":1}');
 
-    // The next adoption must not take that note for the call's result.
-    await sleep(1_000);
     await old.call('a', 'late', 'late', session.lease);
     await sleep(1_000);
-    await client.kv.delete(cellKeys('diary', 'a').result('note', 'late'));
     await old.send('a', ['sent']);
     await sleep(1_000);
-    expect(await client.kv.get(cellKeys('diary', 'a').result('note', 'late'))).toBeUndefined();
     expect(await diary.at('a').note('hello', { id: 'waiting' })).toBe('hello');
     expect(await diary.at('a').notes()).toEqual(['hello', 'late', 'sent']);
+    expect(await keysOfCells(client)).toEqual(['late', 'unread', 'waiting'].map((id) => `a/results/note/${id}`));
+  }));
+
+it.each(['withdrawn', 'replaced'])('a copied call has no effect if its original is %s during its run', (fate) =>
+  inScene(async ({ client, session, sleep }) => {
+    const old = new OldProgram(client);
+    const [isRunning, mayEnd] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const diary = client.ownership.group('diary').service({
+      state: { log: typed<boolean>() },
+      methods: {
+        async note({ log }, text: string) {
+          isRunning.resolve();
+          await mayEnd.promise;
+          log.put(text, true);
+        },
+      },
+    });
+    await old.call('a', 'first', 'x', session.lease);
+    await diary.serve();
+    await isRunning.promise;
+    expect(await client.kv.get('diary/a/results/note/x')).toBeUndefined();
+    await client.kv.delete('diary/a/owner/calls/note/x');
+    if (fate === 'replaced') await old.call('a', 'second', 'x', session.lease);
+    mayEnd.resolve();
+    await sleep(2_000);
+    // An old caller that waits adds its cell every two seconds.
+    await client.ownership.group('diary').add(['a']);
+    await sleep(1_000);
+    const noted = await collect(diary.collections('a').log.scan());
+    expect(noted.map(({ id }) => id)).toEqual(fate === 'replaced' ? ['second'] : []);
+    expect(await keysOfCells(client)).toEqual(fate === 'replaced' ? ['a/results/note/x'] : []);
+    expect((await client.kv.prefix(cellKeys('diary', 'a').calls)).kvs).toEqual([]);
+  }),
+);
+
+it('never takes a tombstone for a value, and the last step deletes them and moves later writes', () =>
+  inScene(async ({ client, cluster, session, sleep }) => {
+    const [diary, old] = [diaryOf(client), new OldProgram(client)];
+    const connection = cluster.connection('operator');
+    const access = { connection, kv: new Kv(connection), watches: client.watch, layout: new Layout('diary') };
+    const finish = (): Promise<number> => finishUpgrade(access, new AbortController().signal);
+    for (const id of ['kept', 'deleted', 'rewritten']) await old.put(`a/stored/pages/${id}`, id);
+    await old.put('a/owner/state/guests/1', 1, session.lease);
+    await old.put('a/mine', 'kept');
+    await expect(finish()).rejects.toMatchObject(failure(Code.failedPrecondition, 'keys or workers of 0.6.0'));
+    await diary.serve();
+    expect(await client.kv.get('diary/a/owner/state/guests/1')).toMatchObject({ lease: session.lease });
+    const { pages } = diary.collections('a');
+    await pages.delete('deleted');
+    await old.send('a', ['sent']);
+    await sleep(1_000);
+    await old.put('a/stored/pages/rewritten', 'later');
+    expect(await finish()).toBe(4);
+    expect(await keysOfCells(client)).toEqual(['a/mine']);
+    expect((await collect(pages.scan())).map(({ value }) => value)).toEqual(['kept', 'later']);
+    expect(await diary.at('a').guestList()).toEqual([1]);
+  }));
+
+it('closes the gate again if an old worker starts in a group that had no keys', () =>
+  inScene(async ({ client, process }) => {
+    const diary = diaryOf(client);
+    const { log } = diary.collections('a');
+    expect([await diary.at('a').notes(), await log.get('all')]).toEqual([[], undefined]);
+    const { session } = await process('old');
+    await registerOldWorker(client, session);
+    await new OldProgram(client).put('a/owner/state/log/all', ['old']);
+    const uses = [diary.at('a').notes(undefined, BRIEFLY), log.get('all', BRIEFLY), diary.send('a').note('x', BRIEFLY)];
+    for (const one of await Promise.allSettled(uses))
+      expect(one).toMatchObject({ reason: failure(Code.failedPrecondition, 'keys or workers of 0.6.0') });
+    await session.close();
+    await diary.serve();
+    expect(await diary.at('a').notes()).toEqual(['old']);
   }));
 
 it('repeats an attempt whose snapshot is older than the migration', () =>
@@ -111,15 +182,22 @@ it('repeats a method of another service whose snapshot is older than the migrati
     expect(await reading).toEqual([{ status: 'fulfilled', value: 'one' }]);
   }));
 
-it('moves the sends of an old caller if the caps leave room for one resource beside the lanes', () =>
-  inScene(async ({ client, sleep }) => {
-    const diary = diaryOf(client);
-    await diary.serve({ resourcesMax: 65 });
-    await sleep(1_000);
-    await new OldProgram(client).send('a', ['sent']);
+it.each([[[64]], [[32, 32]]])('moves the sends of an old caller although lanes fill the caps %j', (caps) =>
+  inScene(async ({ client, process, sleep }) => {
+    const old = new OldProgram(client);
+    for (const [i, resourcesMax] of caps.entries())
+      await diaryOf((await process(`w${i}`)).client).serve({ name: `w${i}`, resourcesMax });
+    await sleep(10_000);
+    const group = client.ownership.group('diary');
+    const before = (await group.status()).resources;
+    for (const cell of ['a', 'b', 'c']) await old.send(cell, ['sent']);
     await sleep(3_000);
-    expect(await diary.at('a').notes()).toEqual(['sent']);
-  }));
+    for (const cell of ['a', 'b', 'c']) expect(await diaryOf(client).at(cell).notes()).toEqual(['sent']);
+    const after = (await group.status()).resources;
+    expect(after.map(({ id, worker }) => [id, worker])).toEqual(before.map(({ id, worker }) => [id, worker]));
+    expect([...Map.groupBy(after, ({ worker }) => worker).values()].map(({ length }) => length)).toEqual(caps);
+  }),
+);
 
 it('keeps every reader and writer away from old keys, and lets them go on after the migration', () =>
   inScene(async ({ client, process }) => {
@@ -162,6 +240,17 @@ it('lets the users of a new group pass without a write, in their order', () =>
     await other.serve();
     await sleep(1_000);
     expect(await other.at('a').notes()).toEqual(['1', '2', '3']);
+  }));
+
+it('does not refuse a call for what it has found before that call', () =>
+  inScene(async ({ client, sleep }) => {
+    await new OldProgram(client).put('a/owner/state/log/all', ['old']);
+    const diary = diaryOf(client);
+    const first = Promise.allSettled([diary.at('a').notes(undefined, BRIEFLY)]);
+    await sleep(50);
+    await client.kv.put(FORMAT, '{"lanes":64,"moving":{"keys":7,"total":8}}');
+    await expect(diary.send('a').note('x', { timeoutMs: 20 })).rejects.toMatchObject({ code: Code.deadlineExceeded });
+    expect(await first).toMatchObject([{ reason: failure(Code.unavailable, '7 of 8') }]);
   }));
 
 it('says how far an abandoned migration has come, and the next worker completes it', () =>
@@ -267,4 +356,20 @@ it('works at a full quota, and stops with a clear error if its reserve is used u
     await limitKeys(800);
     await diary.serve();
     expect(await keysOfCells(client)).toEqual([]);
+  }));
+
+it('stops if the quota has no room for the tombstones, and continues when it has', () =>
+  inScene(async ({ client }) => {
+    const old = new OldProgram(client);
+    const limitKeys = (keys: number): Promise<unknown> =>
+      client.call(LimitsService.set, { limit: { name: 'diary', prefix: Buffer.from('diary/'), keys } }, 'write');
+    const ids = Array.from({ length: 1_000 }, (_, i) => String(i));
+    await Promise.all(ids.map((id) => old.put(`a/stored/pages/${id}`, id)));
+    await limitKeys(ids.length);
+    const diary = diaryOf(client);
+    await expect(diary.serve()).rejects.toMatchObject(failure(Code.resourceExhausted, 'continues when a worker tries'));
+    await limitKeys(2_500);
+    await diary.serve();
+    expect((await collect(diary.collections('a').pages.scan())).map(({ value }) => value)).toEqual(ids.toSorted());
+    expect(await keysOfCells(client)).toHaveLength(ids.length);
   }));

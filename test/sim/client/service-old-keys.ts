@@ -7,6 +7,7 @@ import { cellKeys } from '../../support/service-keys.js';
 import { collect } from './recipe-scene.js';
 
 export const DISTANT_MS = 4e12;
+export const TOMBSTONE = 'upgrade this program';
 
 export const diaryOf = (client: Client, group = 'diary') =>
   client.ownership.group(group).service({
@@ -161,6 +162,12 @@ export async function expectMigrated(client: Client, { group, lease, cells }: Ol
   };
   await Promise.all(cells.map(check));
   const left = (await keysOfCells(client, group)).filter((path) => !path.includes('/results/'));
-  expect(left.sort()).toEqual(cells.map(({ cell }) => `${cell}/mine`).sort());
+  const values = await Promise.all(left.map(async (path) => [path, await client.kv.getText(`${group}/${path}`)]));
+  const expected = cells.flatMap(({ cell, guests }) => [
+    [`${cell}/mine`, '"kept"'],
+    [`${cell}/stored/pages/a/é`, TOMBSTONE],
+    ...guests.map((n) => [`${cell}/owner/state/guests/${9 - n}`, TOMBSTONE]),
+  ]);
+  expect(values.sort()).toEqual(expected.sort());
   expect(await client.ownership.group(group).resources()).toHaveLength(64);
 }

@@ -4,6 +4,7 @@ import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { type Client, MethodError, RpcError } from '../../../../src/client/index.js';
 import { resourceId } from '../../../../src/client/recipes/ownership/context.js';
 import { serviceCallOptions } from '../../../../src/client/recipes/service/caller/request.js';
+import { finishUpgrade } from '../../../../src/client/recipes/service/migration/upgrade.js';
 import { type CellKeys, keysOf, splitName } from '../../../../src/client/recipes/service/stored/keys.js';
 import { objectOf } from '../../../../src/client/recipes/service/stored/results.js';
 import { decodeSend, parseSendKey, type SendKind } from '../../../../src/client/recipes/service/stored/sends.js';
@@ -88,6 +89,12 @@ export const call = onRecipe(async (target) => {
     // The escapes are those of JSON, so the text keeps its value.
     picture: json && `${escapeControlCharacters(json)}\n`,
   });
+});
+
+/** [compat:data] */
+export const finish = onRecipe(async (target) => {
+  const count = await finishUpgrade(await openService(target), untilInterrupted());
+  await printCount(target.context, count, 'removed');
 });
 
 export const state = onRecipe(async (target) => {

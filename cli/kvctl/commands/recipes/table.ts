@@ -234,6 +234,19 @@ const COMMANDS: readonly CommandSpec[] = [
     load: async () => (await sends()).discard,
   },
   {
+    path: 'service finish-upgrade',
+    usage: 'service finish-upgrade <group>',
+    args: ONLY_NAME,
+    summary: 'Deletes the tombstones that the upgrade from 0.6.0 has left at the old keys of values',
+    description: [
+      'Run it only when no program of 0.6.0 reads the service any more, because those then find every cell empty.',
+      'It also moves the values that they have written since the upgrade. It is safe to interrupt and to repeat.',
+    ].join('\n'),
+    examples: ['kvctl service finish-upgrade cells'],
+    flags: [],
+    load: async () => (await service()).finish,
+  },
+  {
     path: 'service retry',
     usage: 'service retry <group> (<cell> <id>... | <cell> --all | --all-cells) [flags]',
     args: 'any',

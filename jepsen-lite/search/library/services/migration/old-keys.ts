@@ -51,13 +51,19 @@ export function oldMeaningOf({ key, value }: Change): Meaning | undefined {
   return { kind: isDead ? `dead ${kind}` : kind, cell: old.cell, name: old.id, ms: Number.NaN, isOld: true };
 }
 
+export const TOMBSTONE = 'upgrade this program';
+
+/** The copy of a call also has the revision of its original. */
+const asOriginal = (value: string | undefined): string | undefined => value?.replace(/^\{"originalRevision":\d+,/, '{');
+
 export class OldKeys {
   /** The old values that have not been moved yet, by their new keys. */
   readonly #unmoved = new Map<string, string>();
 
   /** Returns the changes of one revision as the checks see them. Throws if a move loses or changes a value. */
   translate(changes: readonly Change[]): Change[] {
-    const isMove = ({ key, value }: Change): boolean => value !== undefined && this.#unmoved.get(key) === value;
+    const isMove = ({ key, value }: Change): boolean =>
+      value !== undefined && this.#unmoved.get(key) === asOriginal(value);
     const moves = changes.filter(isMove);
     for (const { key } of moves) this.#unmoved.delete(key);
     return changes.flatMap((change) => {
@@ -65,9 +71,11 @@ export class OldKeys {
       const key = old && newKeyOf(old);
       if (key === undefined) return moves.includes(change) ? [] : change;
       const { value, revision } = change;
-      if (value === undefined) assert(!this.#unmoved.has(key), `revision ${revision} has lost ${change.key}`);
-      // An old caller is told that its call has moved.
-      if (value === undefined || (old?.prefix === 'results/act/' && !value.startsWith('{"value"'))) return [];
+      const isEnded = value === undefined || value === TOMBSTONE;
+      if (isEnded) assert(!this.#unmoved.has(key), `revision ${revision} has lost ${change.key}`);
+      // The commit that ends a copied call stores its result for the old caller too.
+      const isSecondResult = old?.prefix === 'results/act/' && changes.some((other) => other.key === key);
+      if (isEnded || isSecondResult) return [];
       this.#unmoved.set(key, value);
       return { ...change, key };
     });

@@ -5,7 +5,7 @@ import { injectFault } from '../../faults.js';
 import type { Stage } from '../episodes/stage.js';
 import { GROUP, resultOf } from '../keys.js';
 import type { Call } from '../records.js';
-import { FORMAT_KEY } from './old-keys.js';
+import { FORMAT_KEY, TOMBSTONE } from './old-keys.js';
 import { OldRelease } from './old-release.js';
 
 export class Upgrade {
@@ -36,7 +36,7 @@ export class Upgrade {
     for (let count = scene.random.below(3); count > 0; count--) await this.#old.send(cell);
   }
 
-  /** Call it once the cells are served. Each call that was waiting has got a result, and no old key but results is left. */
+  /** Call it once the cells are served. Each call that was waiting has got a result, and only results and tombstones are left at the old keys. */
   async expectCompletion(): Promise<void> {
     const { records, timeline } = this.#stage;
     for (const { cell, id, start } of this.#waiting) {
@@ -44,8 +44,9 @@ export class Upgrade {
       assert(isAnswered, `call ${start}, which has waited for the migration, has no result`);
     }
     for (const cell of records.cells) {
-      const { kvs } = await timeline.keys.kv.prefix(`${GROUP}/${cell}/`, { keysOnly: true });
+      const { kvs } = await timeline.keys.kv.prefix(`${GROUP}/${cell}/`);
       const left = kvs
+        .filter(({ value }) => Buffer.from(value).toString() !== TOMBSTONE)
         .map(({ key }) => Buffer.from(key).toString())
         .filter((key) => !key.includes('/results/') && !key.endsWith('/owner'));
       assert(left.length === 0, `the migration has left ${left}`);

@@ -22,6 +22,7 @@ import { contextOf } from '../method/context.js';
 import type { Misplaced } from '../method/misplaced.js';
 import { Run, type RunningCell, type Success } from '../method/run.js';
 import type { Size } from '../method/state-use.js';
+import { isCopy, readOriginal, WITHDRAWN } from '../migration/upgrade.js';
 import type { Memory } from '../reads/memory.js';
 import { traceRun } from '../spans.js';
 import { objectOf } from '../stored/results.js';
@@ -239,8 +240,11 @@ export class Batch implements RunningCell, CommitSource {
     const twin = source.kind === 'direct' ? this.#backlog.storedLike(call) : undefined;
     const receipt = new Receipt(this, call, twin);
     const lease = receipt.hasResult ? await resultLease(this.lane.serving) : 0n;
+    const isCopied = receipt.isStored && isCopy(twin ?? call);
+    const endOriginal = isCopied ? await readOriginal(this, twin ?? call) : undefined;
     if (!this.#backlog.has(call)) return true;
-    const precedent = receipt.expect();
+    const expected = receipt.expect();
+    const precedent = isCopied && endOriginal === undefined && twin === undefined ? WITHDRAWN : expected;
     const answer = this.#answerWithoutRun(call, precedent) ?? (await this.#answerOf(call, receipt.json));
     if (answer === undefined) return false;
     // Only a stored error stops an earlier commit of the ID that may still be applied.
@@ -249,6 +253,7 @@ export class Batch implements RunningCell, CommitSource {
     call.enterCommit();
     if (twin !== undefined) this.twins = (this.twins ?? new Map<Call, Call>()).set(call, twin);
     this.completed.push({ call, answer: receipt.record(answer, precedent, lease) });
+    endOriginal?.(answer.result, lease);
     return true;
   }
 

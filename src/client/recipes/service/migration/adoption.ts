@@ -1,7 +1,7 @@
 // A caller of 0.6.0 that still runs stores old keys, and adds their cell to the group. The worker that acquires the cell moves
 // them to its lane, and removes the cell again. [compat:data]
 
-import { SpaceReserve } from '../../../../../proto/gen/rpc.js';
+import { type CompareInit, SpaceReserve } from '../../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../../errors/service.js';
 import { prefixEnd } from '../../../base/bytes.js';
 import { op, Txn, when } from '../../../kv/txn.js';
@@ -10,25 +10,19 @@ import type { GroupAccess } from '../../ownership/context.js';
 import type { OwnedResource } from '../../ownership/owned.js';
 import { Mover } from './mover.js';
 import { refusePlacedCells } from './obstacles.js';
-import { type OldKey, oldKeysUnder, oldWorkPrefixes, type Send } from './old-keys.js';
+import { isValue, type OldKey, oldKeysUnder, type Send } from './old-keys.js';
 import { readGroup } from './prepare.js';
 
 /** The handler of a resource that is no lane, which an old caller or `group.add` has added. It returns when the resource's signal aborts. */
 export async function adoptCell(access: GroupAccess, resource: OwnedResource): Promise<void> {
-  const { kv, watches, layout } = access;
+  const { watches, layout } = access;
   const { id: cell, signal } = resource;
   const key = layout.resource(cell);
-  const nothingWaits = oldWorkPrefixes(layout, cell).map((prefix) =>
-    when.all(when.missing(`${prefix}\0`), prefixEnd(prefix)),
-  );
-  // A late removal is harmless, because each call and send that is stored after it adds the cell again.
-  const removal = Txn.setReserve(kv.txn(), SpaceReserve.FULL_RESERVE)
-    .if(...nothingWaits)
-    .do(op.delete(key));
   const mover = new Mover(access, signal);
   let revision = resource.token;
   while (!signal.aborted) {
     await mover.move(movableKeys(access, resource, mover.send), revision);
+    const removal = removalOf(access, cell, revision);
     const { succeeded, header } = await mover.send((options) => removal.commit(options));
     revision = header?.revision ?? revision;
     // The cell may be added again before the coordinator has taken it from this worker.
@@ -36,16 +30,40 @@ export async function adoptCell(access: GroupAccess, resource: OwnedResource): P
   }
 }
 
+/**
+ * Removes the cell unless it has a send, a timer, or a call that is newer than `revision`. Older calls have been copied. A late removal
+ * is harmless, because each call and send that is stored after it adds the cell again.
+ */
+function removalOf({ kv, layout }: GroupAccess, cell: string, revision: number): Txn {
+  const noneAfter = (kind: string, latest: number): CompareInit => {
+    const prefix = `${layout.owner(cell)}/${kind}/`;
+    return when.all(when.modRevision(`${prefix}\0`, '<', latest + 1), prefixEnd(prefix));
+  };
+  return Txn.setReserve(kv.txn(), SpaceReserve.FULL_RESERVE)
+    .if(noneAfter('calls', revision), noneAfter('sends', 0), noneAfter('timers', 0))
+    .do(op.delete(layout.resource(cell)));
+}
+
 async function* movableKeys(access: GroupAccess, { id, signal }: OwnedResource, send: Send): AsyncGenerator<OldKey[]> {
-  let isChecked = false;
+  let migrated = 0;
   for await (const page of oldKeysUnder(access, access.layout.prefix(id), send)) {
-    if (!isChecked && page.some(({ kind }) => kind !== 'owner')) {
-      // After a restore, the cell may belong to a group that old workers serve again.
-      const { format } = await send(() => readGroup(access, signal));
-      if (format.state !== 'current') throw serviceErrors.notUpgraded(access.layout.name);
-      await send(() => refusePlacedCells(access, signal, id));
-      isChecked = true;
-    }
-    yield page;
+    if (page.every(({ kind }) => kind === 'owner')) continue;
+    migrated ||= await revisionOfMigration(access, id, signal, send);
+    // The tombstones of a large cell are not read again for each send.
+    yield page.filter((old) => !isValue(old) || old.modRevision > migrated);
   }
+}
+
+/** Rejects if the keys of `cell` must not move. */
+async function revisionOfMigration(
+  access: GroupAccess,
+  cell: string,
+  signal: AbortSignal,
+  send: Send,
+): Promise<number> {
+  // After a restore, the cell may belong to a group that old workers serve again.
+  const { format, formatRevision } = await send(() => readGroup(access, signal));
+  if (format.state !== 'current') throw serviceErrors.notUpgraded(access.layout.name);
+  await send(() => refusePlacedCells(access, signal, cell));
+  return formatRevision;
 }

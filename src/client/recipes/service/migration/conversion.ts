@@ -13,16 +13,17 @@ import { type CellKeys, keysOf, splitName } from '../stored/keys.js';
 import { isFailure } from '../stored/results.js';
 import { decodeSend, encodeSend, type SendRecord } from '../stored/sends.js';
 import { MOVED, stampOf } from '../stored/stamps.js';
-import { type OldKey, oldResultKey } from './old-keys.js';
+import { copyOf } from './copied-calls.js';
+import { isValue, type OldKey } from './old-keys.js';
 
 /** The largest sequence that fits in a stamp. */
 const ORDER_MAX = 36 ** 8 - 1;
 
 /**
- * The old result of a call that has moved. Its caller would replace a stored error that it has not been waiting for, and at its deadline
- * report that the call had no effect. It never replaces a value that is no JSON object, and rejects with DATA_LOSS instead.
+ * It replaces each value at its old key, where a query or a collection of 0.6.0 would otherwise find nothing. It is no JSON, so they
+ * throw InvalidValueError. That error quotes so short a text in full.
  */
-const MOVED_CALL = Buffer.from(JSON.stringify('the outcome is unknown, because an upgrade has moved the call'));
+const TOMBSTONE = Buffer.from('upgrade this program');
 
 interface OldRecord extends SendRecord {
   /** The program has chosen the ID. */
@@ -50,8 +51,7 @@ export interface Converting {
   readonly wallMs: number;
   /** It differs between transactions. */
   readonly uniqueId: string;
-  /** The lease of `MOVED_CALL`. Only calls need it. */
-  readonly resultLease: bigint;
+  readonly leavesTombstones: boolean;
 }
 
 const onlyIf = (compare: CompareInit[], ...success: RequestOpInit[]): RequestOpInit => ({
@@ -73,13 +73,9 @@ const unlessNewer = (key: string | Uint8Array, { kv }: Entry): RequestOpInit =>
 const stampAt = (revision: number, { order = 0 }: SendRecord): string =>
   stampOf(revision, Math.min(Math.max(0, Math.floor(order)), ORDER_MAX), MOVED);
 
-function moveCall({ layout, resultLease }: Converting, keys: CellKeys, entry: Entry): RequestOpInit[] {
-  const [method, id] = methodAndId(entry);
-  const [call, oldResult] = [under(keys.calls, entry), oldResultKey(layout, entry)];
-  return [
-    onlyIf([when.missing(call), when.missing(keys.result(method, id))], put(call, entry.kv.value, entry.kv)),
-    onlyIf([when.missing(oldResult)], op.put(oldResult, MOVED_CALL, { lease: resultLease })),
-  ];
+function copyCall(keys: CellKeys, entry: Entry): RequestOpInit {
+  const key = under(keys.calls, entry);
+  return onlyIf([when.missing(key)], put(key, copyOf(entry.kv), entry.kv));
 }
 
 /** Undefined for a dead letter, and for a send that waits for its first attempt. A requeued timer had no due time. */
@@ -111,29 +107,38 @@ function moveSend(converting: Converting, keys: CellKeys, entry: Entry, order: n
   return onlyIf([when.missing(marker)], write, put(marker, inputHash, kv));
 }
 
+/** A key of `state` without an ID marks deletions for the calls that are running. */
+const hasValue = (entry: Entry): boolean =>
+  isValue(entry) && entry.name.indexOf('/') < entry.name.length - 1 && !TOMBSTONE.equals(entry.kv.value);
+
+/** Calls and results stay, because their old callers may still use them. They expire with their leases. */
+function oldKeyOf({ leavesTombstones }: Converting, entry: Entry): RequestOpInit[] {
+  const { kind, kv } = entry;
+  if (kind === 'call' || kind === 'result') return [];
+  return [leavesTombstones && hasValue(entry) ? put(kv.key, TOMBSTONE, kv) : op.delete(kv.key)];
+}
+
 function newKeysOf(converting: Converting, entry: Entry, order: number): RequestOpInit[] {
   const keys = keysOf(converting.layout, entry.cell);
-  const { kv, name, record } = entry;
+  const { kv, record } = entry;
   switch (entry.kind) {
     case 'owner':
       return [];
     case 'attempts':
       return [unlessNewer(keys.attempts, entry)];
     case 'call':
-      return moveCall(converting, keys, entry);
+      return [copyCall(keys, entry)];
     case 'send':
       return [moveSend(converting, keys, entry, order)];
     case 'state':
-      // The key without an ID marks deletions for the calls that are running.
-      return name.indexOf('/') === name.length - 1 ? [] : [unlessNewer(under(keys.state, entry), entry)];
+    case 'stored':
+      return hasValue(entry) ? [unlessNewer(under(keys[entry.kind], entry), entry)] : [];
     case 'timer': {
       const key = under(record.failed === true ? `${keys.dead}timers/` : keys.timers, entry);
       return [put(key, newValueOf(converting, entry, order), kv)];
     }
     case 'result':
       return [unlessNewer(keys.result(...methodAndId(entry)), entry)];
-    case 'stored':
-      return [unlessNewer(under(keys.stored, entry), entry)];
   }
 }
 
@@ -153,14 +158,13 @@ function wakeUp({ layout, uniqueId }: Converting, cell: string, dueMs: number): 
   return { requestTxn: { compare: [when.missing(keys.wake)], success, failure: [{ requestTxn: another }] } };
 }
 
-/** An error does not use up its ID, so only the old callers need it. The same holds for `MOVED_CALL`. */
-export const needsMove = ({ kind, kv }: Entry): boolean =>
-  kind !== 'result' || !(isFailure(kv.value) || MOVED_CALL.equals(kv.value));
+/** An error does not use up its ID, so only the old callers need it. */
+export const needsMove = (entry: Entry, leavesTombstones: boolean): boolean =>
+  entry.kind === 'result'
+    ? !isFailure(entry.kv.value)
+    : !(leavesTombstones && isValue(entry) && TOMBSTONE.equals(entry.kv.value));
 
-/**
- * Returns one operation for each entry, and each cell's earliest due time. `earlier` has those of the previous transaction.
- * A result is copied, because an old caller may not have read it yet. It expires with its lease.
- */
+/** Returns one operation for each entry, and each cell's earliest due time. `earlier` has those of the previous transaction. */
 export function convert(
   converting: Converting,
   entries: readonly Entry[],
@@ -173,8 +177,7 @@ export function convert(
   }
   const unwoken = new Map(earliest);
   const ops = entries.map((entry, order) => {
-    const success = newKeysOf(converting, entry, order);
-    if (entry.kind !== 'result') success.push(op.delete(entry.kv.key));
+    const success = [...newKeysOf(converting, entry, order), ...oldKeyOf(converting, entry)];
     const dueMs = unwoken.get(entry.cell);
     if (dueMs !== undefined && unwoken.delete(entry.cell)) success.push(wakeUp(converting, entry.cell, dueMs));
     return { requestTxn: { success } };

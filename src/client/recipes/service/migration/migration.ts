@@ -36,7 +36,7 @@ export class Migration {
   constructor(access: GroupAccess, signal: AbortSignal, progress: MigrationProgress, revision: number) {
     this.#access = access;
     this.#signal = signal;
-    this.#mover = new Mover(access, signal, (keys) => this.#advance(keys));
+    this.#mover = new Mover(access, signal, { onMoved: (keys) => this.#advance(keys) });
     this.#progress = progress;
     this.#revision = revision;
     this.#publishedMs = access.connection.environment.nowMs();
@@ -65,9 +65,9 @@ export class Migration {
     }
   }
 
-  /** A worker that has left its group can still commit while it has an owner key. The same pass counts the other keys. */
+  /** A worker that has left its group can still commit while it has an owner key. The same pass counts the other keys, with the tombstones of an earlier turn. */
   async #endOwnerships(): Promise<void> {
-    let total = this.#progress.keys;
+    let total = 0;
     for await (const page of this.#pages()) {
       const owners = page.filter(({ kind }) => kind === 'owner');
       total += page.length - owners.length;
@@ -76,7 +76,7 @@ export class Migration {
         await this.#publish(encodeFormat(this.#progress), ...deletions);
       }
     }
-    this.#progress = { ...this.#progress, total };
+    this.#progress = { keys: 0, total };
   }
 
   /** Deletes the keys under `prefix`, in one pass, so that old callers cannot keep it busy. */

@@ -1,6 +1,6 @@
 // Moves old keys to their lanes. [compat:data]
 //
-// Invariant: each key is either old or new, because one transaction compares it, deletes it and writes its new form. So any number of
+// Invariant: each key is either old or new, because one transaction compares it, ends it and writes its new form. So any number of
 // movers may run and crash at any time, and a request that is applied late changes nothing. They all move the keys in one order.
 
 import { SpaceReserve } from '../../../../../proto/gen/rpc.js';
@@ -14,8 +14,6 @@ import { op, when } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { commitRepeatable } from '../../shared/commits.js';
 import { utf8 } from '../../shared/reader.js';
-import { Expiry } from '../stored/expiry.js';
-import { RESULT_SECONDS } from '../stored/results.js';
 import { convert, type Entry, entryOf, needsMove } from './conversion.js';
 import type { OldKey, Send } from './old-keys.js';
 import { areOfOneCommit, chunksOf, roundsOf } from './order.js';
@@ -30,22 +28,32 @@ const KEY_USES = 6;
 
 const sizeOf = ({ kv }: Entry): number => KEY_USES * kv.key.length + kv.value.length;
 
+export interface MoverOptions {
+  /** It is awaited after each transaction, with the number of keys that are newly done. It may throw to end the work. */
+  readonly onMoved?: (keys: number) => Promise<void>;
+  /** With false, the mover also deletes the tombstones that it finds. */
+  readonly leavesTombstones?: boolean;
+}
+
 export class Mover {
   readonly #access: GroupAccess;
   readonly #signal: AbortSignal;
   readonly #onMoved: (keys: number) => Promise<void>;
-  readonly #expiry: Expiry;
+  readonly #leavesTombstones: boolean;
   /** It follows the size of the values, which a listing does not tell. */
   #keysPerTxn = KEYS_PER_TXN_FIRST;
   /** The wake-ups of the previous transaction, by cell. */
   #earliest: ReadonlyMap<string, number> = new Map();
 
-  /** `onMoved` is awaited after each transaction, with the number of keys that are newly done. It may throw to end the work. */
-  constructor(access: GroupAccess, signal: AbortSignal, onMoved: (keys: number) => Promise<void> = async () => {}) {
+  constructor(
+    access: GroupAccess,
+    signal: AbortSignal,
+    { onMoved = async () => {}, leavesTombstones = true }: MoverOptions = {},
+  ) {
     this.#access = access;
     this.#signal = signal;
     this.#onMoved = onMoved;
-    this.#expiry = new Expiry(access.connection, access.layout.group);
+    this.#leavesTombstones = leavesTombstones;
   }
 
   /** Repeats a request throughout an outage. */
@@ -96,7 +104,8 @@ export class Mover {
       }
       at += some.length;
     }
-    const commits = Map.groupBy(entries.filter(needsMove), ({ modRevision, cell }) => `${modRevision}/${cell}`);
+    const unmoved = entries.filter((entry) => needsMove(entry, this.#leavesTombstones));
+    const commits = Map.groupBy(unmoved, ({ modRevision, cell }) => `${modRevision}/${cell}`);
     return [...commits.values()].flatMap((some) => some.sort((a, b) => (a.record.order ?? 0) - (b.record.order ?? 0)));
   }
 
@@ -120,9 +129,8 @@ export class Mover {
   async #commit(entries: readonly Entry[]): Promise<boolean> {
     const { connection, layout } = this.#access;
     const { environment } = connection;
-    const hasCall = entries.some(({ kind }) => kind === 'call');
-    const resultLease = hasCall ? await this.send(() => this.#expiry.lease(RESULT_SECONDS)) : 0n;
-    const converting = { layout, resultLease, wallMs: wallMs(environment), uniqueId: uniqueId(environment) };
+    const leavesTombstones = this.#leavesTombstones;
+    const converting = { layout, leavesTombstones, wallMs: wallMs(environment), uniqueId: uniqueId(environment) };
     const { ops, earliest } = convert(converting, entries, this.#earliest);
     const compare = entries.map(({ kv }) => when.modRevision(kv.key, '=', kv.modRevision));
     // The server counts the new keys against a quota without subtracting the old ones.
@@ -134,7 +142,7 @@ export class Mover {
       return succeeded;
     } catch (error) {
       if (this.#signal.aborted || isTransient(error) || !(error instanceof RpcError)) throw error;
-      if (this.#expiry.recoversFrom(error)) return false;
+      if (errors.leaseNotFound.is(error)) return false;
       const mayBeTooLarge = error.code === Code.resourceExhausted || error.code === Code.invalidArgument;
       if (mayBeTooLarge && this.#shrinksBelow(entries.length)) return false;
       if (errors.permissionDenied.is(error)) throw error;

@@ -11,11 +11,11 @@
 
 import { isUtf8 } from 'node:buffer';
 import type { KeyValue } from '../../../../../proto/gen/kv.js';
-import { FROM_KEY, keyOfName, nameOf, prefixEnd } from '../../../base/bytes.js';
+import { FROM_KEY, nameOf, prefixEnd } from '../../../base/bytes.js';
 import { op } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { isLane } from '../../ownership/lanes.js';
-import { GROUP_SEGMENT, type Layout } from '../../ownership/layout.js';
+import { GROUP_SEGMENT } from '../../ownership/layout.js';
 import { utf8 } from '../../shared/reader.js';
 
 const PAGE_KEYS = 2_000;
@@ -47,12 +47,8 @@ export interface OldKey {
   readonly modRevision: number;
 }
 
-export const oldResultKey = (layout: Layout, { cell, name }: OldKey): Buffer =>
-  Buffer.concat([Buffer.from(`${layout.prefix(cell)}results/`), keyOfName(name)]);
-
-/** The prefixes of the keys for which a cell needs an owner. */
-export const oldWorkPrefixes = (layout: Layout, cell: string): string[] =>
-  ['calls', 'sends', 'timers'].map((kind) => `${layout.owner(cell)}/${kind}/`);
+/** Whether the key belongs to a collection. */
+export const isValue = ({ kind }: OldKey): boolean => kind === 'state' || kind === 'stored';
 
 /** The segment after GROUP/, unless it is the last one or no text. */
 function segmentOf(groupBytes: number, key: Uint8Array): string | undefined {
