@@ -98,6 +98,8 @@ test.each([
   ['timers app/bnak north', 1, 'there is no ownership group'],
   ['dead app/bnak', 1, 'there is no ownership group'],
   ['retry app/bnak --all-cells', 1, 'there is no ownership group'],
+  ['waiting app/bank .lane-07', 128, '.lane-07 is a lane, not a cell'],
+  ['dead app/bank .lane-07', 128, '.lane-07 is a lane, not a cell'],
   ['sends app/bank', 128, 'the cell is missing'],
   ['discard app/bank --all', 128, 'the cell is missing'],
   ['discard app/bank north', 128, 'give IDs or --all after the cell'],
@@ -119,6 +121,7 @@ test('a cell has the owner of its lane, and lanes without an owner share a row',
   expect(stdout.split('\n').filter((line) => line.includes('unassigned'))).toEqual([
     expect.stringContaining('64 lanes'),
   ]);
+  expect(await kvctl('ownership status unserved --limit=5')).toMatchObject({ stdout, stderr: '' });
   expect((await json('ownership status unserved')).unowned).toHaveLength(64);
   expect((await kvctl('doctor')).stdout).toContain('"unserved" has 64 lanes without an owner');
 });

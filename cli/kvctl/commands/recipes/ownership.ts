@@ -60,7 +60,11 @@ export const status = onRecipe(async (target) => {
   const { context, name } = target;
   await requireGroup(target);
   const group = await inspect(await context.connection(), name);
-  const unowned = await limited(context, group.resources.filter(isUnowned));
+  // The table counts the lanes instead of listing them, so the limit would only make that number wrong.
+  const { lanes = [], others = [] } = Object.groupBy(group.resources.filter(isUnowned), ({ id }) =>
+    isLane(id) ? 'lanes' : 'others',
+  );
+  const unowned = [...lanes, ...(await limited(context, others))];
   const cells = (await limited(context, group.service?.cells ?? [])).map(cellRecord);
   await print(
     context,

@@ -3,6 +3,7 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { type Client, MethodError, RpcError } from '../../../../src/client/index.js';
 import { resourceId } from '../../../../src/client/recipes/ownership/context.js';
+import { isLane } from '../../../../src/client/recipes/ownership/lanes.js';
 import { serviceCallOptions } from '../../../../src/client/recipes/service/caller/request.js';
 import { finishUpgrade } from '../../../../src/client/recipes/service/migration/upgrade.js';
 import { type CellKeys, keysOf, splitName } from '../../../../src/client/recipes/service/stored/keys.js';
@@ -28,6 +29,8 @@ const EXIT_RETRYABLE = 9;
 
 export function cellOf({ rest: [cell] }: Target): string {
   if (cell === undefined) refuse('the cell is missing; give its ID after the group');
+  if (isLane(cell))
+    refuse(`${cell} is a lane, not a cell; "kvctl ownership status" lists the cells that need attention`);
   return resourceId.accepts(cell) ? cell : refuse(`the cell must be ${resourceId.takes}`);
 }
 
