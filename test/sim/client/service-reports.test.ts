@@ -275,6 +275,27 @@ it('finds nothing in a service whose cells are idle, until its lanes have no wor
     await call;
   }));
 
+it.each([
+  [20, '20 cells'],
+  [21, 'at least 20 cells'],
+])('says whether the doctor has counted all of %i stalled cells', (cells, counted) =>
+  inScene(async (scene) => {
+    await putAll(
+      scene,
+      numbered('c', cells).map((cell) => `${cellKeys('g', cell).calls}work/1`),
+    );
+    await scene.sleep(8_000);
+    const reader = readerIn(scene);
+    const { findings } = await diagnoseRecipes(reader, findRecipes(reader, Buffer.of(), [prefixRange('')]));
+    expect(findings).toMatchObject([
+      {
+        summary: `Calls wait too long or fail in ${counted} of the service "g".`,
+        action: expect.stringContaining('Start a missing worker'),
+      },
+    ]);
+  }),
+);
+
 it('only notes an imbalance that one busy lane causes', () =>
   inScene(async (scene) => {
     const idle = (from: number) => Object.fromEntries(LANES.slice(from, from + 32).map((lane) => [lane, 0]));

@@ -74,16 +74,21 @@ function troubleOf(status: CellStatus): string {
   return `The cell ${JSON.stringify(cell)} ${owner} ${parts.filter(Boolean).join(', and ')}.`;
 }
 
+/** Whether every waiting call belongs to a named cell whose health is known. */
+const isComplete = ({ cells, total }: ServiceStatus): boolean =>
+  cells.every(({ health }) => health !== 'unknown') &&
+  cells.reduce((sum, { waiting }) => sum + waiting, 0) >= total.waiting;
+
 function* checkService(name: string, service: ServiceStatus): Generator<RecipeFinding> {
   const unhealthy = unhealthyCells(service);
   if (unhealthy.length > 0)
     yield {
       check: 'cells-unhealthy',
       severity: 'WARNING',
-      summary: `Calls wait too long or fail in ${count(unhealthy.length, 'cell')} of the service ${name}.`,
+      summary: `Calls wait too long or fail in ${isComplete(service) ? '' : 'at least '}${count(unhealthy.length, 'cell')} of the service ${name}.`,
       cause: unhealthy.slice(0, CELLS_NAMED).map(troubleOf).join(' '),
       action:
-        "Run kvctl ownership status and kvctl service waiting. Restart a blocked worker, speed up the method, or divide the cell. After crashes, read the workers' logs. After failed retries, read the errors with kvctl service sends and kvctl service timers.",
+        "Run kvctl ownership status and kvctl service waiting. Start a missing worker, restart a blocked one, speed up the method, or divide the cell. After crashes, read the workers' logs. After failed retries, read the errors with kvctl service sends and kvctl service timers.",
     };
   if (service.total.deadLetters > 0)
     yield {
