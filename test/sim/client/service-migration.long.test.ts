@@ -12,7 +12,7 @@ import { oldKeysUnder } from '../../../src/client/recipes/service/migration/old-
 import { FIVE, regionsTest } from '../../support/harness/regions-test.js';
 import { seeds } from '../../support/seeds.js';
 import { inScene, type Scene } from './recipe-scene.js';
-import { diaryOf, expectMigrated, keysOfCells, OldProgram, writeOldGroup } from './service-old-keys.js';
+import { diaryOf, expectMigrated, keysOfCells, OldProgram, TOMBSTONE, writeOldGroup } from './service-old-keys.js';
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -88,6 +88,8 @@ for (const seed of seeds(20))
         await Promise.all([send(), serve('w1'), serve('w2'), serve('w3'), restartMember(), query()]);
         await sleep(20_000);
         expect(await diaryOf(client).at('late').notes()).toEqual(sent);
+        expect(await client.kv.getText('diary/late/owner/state/log/all')).toBe(TOMBSTONE);
+        await client.kv.delete('diary/late/owner/state/log/all');
         await expectMigrated(client, group);
       },
       3,
