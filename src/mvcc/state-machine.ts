@@ -92,6 +92,7 @@ export class MvccStore extends MvccReads {
         for (const listener of this.#compactListeners) listener(revision);
         return this.#background.removeHistory();
       },
+      hurry: () => this.#background.hurry(),
     });
     this.#loop = new ApplyLoop(this.#executor, {
       self,

@@ -73,6 +73,8 @@ export interface ExecutorHost extends CommitHost {
   read(scan: Scan): Promise<void>;
   /** Reports a compaction. Resolves when the compacted history has been removed from disk. */
   compacted(revision: number): Promise<void>;
+  /** Somebody waits for that removal. */
+  hurry(): void;
 }
 
 export class Executor {
@@ -474,7 +476,15 @@ export class Executor {
     if (revision <= counters.compactRevision) throw errors.compacted();
     if (revision > counters.revision && !this.#host.sequenced) throw errors.futureRevision();
     counters.compactRevision = revision;
-    return { kind: 'compact', physical: this.#host.compacted(revision) };
+    const host = this.#host;
+    const removed = host.compacted(revision);
+    return {
+      kind: 'compact',
+      get physical(): Promise<void> {
+        host.hurry();
+        return removed;
+      },
+    };
   }
 
   #standby(command: Command): Response {

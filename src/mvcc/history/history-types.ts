@@ -76,6 +76,8 @@ export interface Maintenance {
   flushed(): Promise<unknown>;
   /** Lets other work run. */
   pause(): Promise<void>;
+  /** Leaves the CPU to the clients for a moment. It returns undefined if somebody waits for the work. */
+  rest?(): Promise<void> | undefined;
 }
 
 /** A key that a mass deletion has unlinked. `at` is the deletion's index in the list that was given. */

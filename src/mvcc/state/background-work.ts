@@ -17,6 +17,7 @@ export class BackgroundWork {
   /** Tasks that are running or queued. */
   #tasks = 0;
   #yields = 0;
+  #isHurried = false;
   /** The unfinished removals that are late. */
   #lateRemovals = 0;
   /** The newest removal, until it has ended. */
@@ -33,6 +34,11 @@ export class BackgroundWork {
     return this.#queue.idle();
   }
 
+  /** Somebody waits for the present tasks, so they no longer rest. */
+  hurry(): void {
+    this.#isHurried = this.#tasks > 0;
+  }
+
   /** Whether compacted history is still stored from before the state was loaded. */
   get isRemovalLate(): boolean {
     return this.#lateRemovals > 0;
@@ -45,7 +51,7 @@ export class BackgroundWork {
       try {
         return await this.#untilRead(what, task, work);
       } finally {
-        this.#tasks--;
+        if (--this.#tasks === 0) this.#isHurried = false;
       }
     });
     done.catch((error) => this.#logger?.error({ error: String(error) }, `${what} failed`));
@@ -94,6 +100,7 @@ export class BackgroundWork {
       isCancelled: () => writes.isStopped || history !== memory.history,
       flushed: () => writes.flushed(),
       pause: () => writes.pause(),
+      rest: () => (this.#isHurried ? undefined : writes.rest()),
     };
   }
 
@@ -134,6 +141,7 @@ export class BackgroundWork {
   /** Rewrites the segments that have removed changes, or an old encryption key. */
   defragment(): Promise<void> {
     const memory = this.#memory;
+    this.#isHurried = true;
     return this.#change('defragmentation', async (work) => {
       // A mass deletion that begins meanwhile keeps the newest segments from being rewritten in this pass.
       do {
@@ -149,6 +157,7 @@ export class BackgroundWork {
    */
   completeRemoval(): Promise<void> {
     const memory = this.#memory;
+    this.#isHurried = true;
     return this.#change('removing compacted history', async (work) => {
       const { compactRevision, revision } = work.counters;
       const to = Math.min(revision, compactRevision);

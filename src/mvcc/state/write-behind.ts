@@ -12,6 +12,8 @@ import type { Memory } from './memory.js';
 import type { PendingDeletions } from './pending-deletions.js';
 import { openView, type StateView } from './state-view.js';
 
+const REST_MS = 20;
+
 export interface Frozen {
   /** Contains everything that was visible when the view was requested. Must be closed. */
   readonly view: StateView;
@@ -68,6 +70,11 @@ export class WriteBehind {
   /** Lets background work wait for the next event-loop tick. Without timers it does not wait. */
   readonly pause = (): Promise<void> =>
     new Promise((resolve) => (this.#timers === undefined ? resolve() : this.#timers.defer(resolve)));
+
+  /** See `Maintenance.rest`. */
+  rest(): Promise<void> | undefined {
+    return this.#timers && sleep(this.#timers, REST_MS);
+  }
 
   /** Resolves to whether background work should be repeated after this error, and then only after a pause. */
   async mayRetry(error: unknown): Promise<boolean> {

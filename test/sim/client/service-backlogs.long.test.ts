@@ -2,8 +2,9 @@
 
 import { describe, expect, it } from 'vitest';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
+import { AlarmAction, AlarmType, MaintenanceService } from '../../../proto/gen/rpc.js';
 import type { Client } from '../../../src/client/index.js';
-import { PLACES_MAX, PLACES_MIN } from '../../../src/client/recipes/service/worker/places.js';
+import { FAILING_CELLS_MAX, PLACES_MAX, PLACES_MIN } from '../../../src/client/recipes/service/worker/places.js';
 import { isQuotaFull } from '../../../src/errors.js';
 import { cellKeys, cellOutsideLanesOf, cellsInLaneOf } from '../../support/service-keys.js';
 import { inScene } from './recipe-scene.js';
@@ -142,8 +143,25 @@ describe('a backlog in some cells', () => {
       await startWorker(scene, 'worker', { during, memoryBytes: 1 });
       await scene.sleep(5_000);
       expect(counts).toHaveLength(cells.length);
-      // The first cells get their places before their size is known.
-      expect(Math.max(...counts.slice(PLACES_MAX))).toBeLessThanOrEqual(2 * PLACES_MIN);
+      expect(Math.max(...counts)).toBeLessThanOrEqual(2 * PLACES_MIN);
+    }));
+
+  it('takes up only some of the cells with a due timer while the store refuses all commits', () =>
+    inScene(async (scene) => {
+      const { client } = scene;
+      const log = logOf(client);
+      const cells = cellsInLaneOf('a', 2 * FAILING_CELLS_MAX);
+      const { worker } = await startWorker(scene, 'worker', { memoryBytes: 1, ttlSeconds: 60 });
+      await Promise.all(cells.map((cell) => log.at(cell).remind({ name: 'due', ms: 5_000 })));
+      const setAlarm = (action: AlarmAction): Promise<unknown> =>
+        client.call(MaintenanceService.alarm, { action, memberID: 1n, alarm: AlarmType.NOSPACE }, 'write');
+      await setAlarm(AlarmAction.ACTIVATE);
+      await scene.sleep(9_000);
+      expect(worker.owned.length).toBeGreaterThanOrEqual(FAILING_CELLS_MAX);
+      expect(worker.owned.length).toBeLessThanOrEqual(FAILING_CELLS_MAX + 3 * PLACES_MAX);
+      await setAlarm(AlarmAction.DEACTIVATE);
+      await scene.sleep(10_000);
+      expect(await textsOf(log, cells)).toEqual(cells.map(() => ['due']));
     }));
 
   it('delays neither the calls nor the sends and timers of others in their lane', () =>

@@ -4,6 +4,7 @@
 import { invariant } from '../../../errors.js';
 import { limits } from '../../../limits.js';
 import type { Maintenance } from '../history-types.js';
+import { Rests, SPEEDS } from './rests.js';
 import type { Segment } from './segment.js';
 import type { SegmentList } from './segment-list.js';
 import { scanSegment } from './segment-reader.js';
@@ -60,18 +61,19 @@ export async function collect(
 ): Promise<void> {
   // Segments on both sides of an unfinished deletion must not be merged, because its changes belong between them.
   const isEligible = ({ isOpen, lastRevision }: Segment): boolean => !isOpen && lastRevision < work.unfinishedRevision;
+  const rests = new Rests(list, work, SPEEDS.collection);
   while (!work.isCancelled()) {
     const { all } = list;
     if (mustYield() && garbageShareOfAll(all) < GARBAGE_SHARE_URGENT) return;
     const at = isDue ? all.findIndex((one) => isEligible(one) && isDue(one)) : mostWasteful(all, isEligible);
     if (at < 0) return;
     const sources = withNeighbours(all, at, isEligible);
-    const task = (): Promise<void> => rewrite(list, sources, work);
+    const task = (): Promise<void> => rewrite(list, sources, work, rests);
     await (list.disk.rewrites?.run(task) ?? task());
   }
 }
 
-async function rewrite(list: SegmentList, sources: readonly Segment[], work: Maintenance): Promise<void> {
+async function rewrite(list: SegmentList, sources: readonly Segment[], work: Maintenance, rests: Rests): Promise<void> {
   if (work.isCancelled()) return;
   const [merged, stepBytes] = [list.create(), list.pace()];
   for (const source of sources) {
@@ -79,6 +81,8 @@ async function rewrite(list: SegmentList, sources: readonly Segment[], work: Mai
     for await (const changes of scanSegment(source, list.disk, stepBytes)) {
       if (work.isCancelled()) return;
       for (const change of changes) if (!removed.has(change)) merged.add(change, change.previous);
+      const rest = rests.after(changes);
+      if (rest !== undefined) await rest;
     }
   }
   merged.close();

@@ -11,6 +11,7 @@ import { limits } from '../../../limits.js';
 import { type ChangeRef, isBefore, type Maintenance, type Position, type StoredChange } from '../history-types.js';
 import { deleteAnchor, isAnchor } from './anchors.js';
 import { refOf } from './block.js';
+import { Rests, SPEEDS } from './rests.js';
 import { indexOfSegment, type Segment } from './segment.js';
 import type { SegmentList } from './segment-list.js';
 import { scanSegment } from './segment-reader.js';
@@ -31,6 +32,7 @@ export async function removeFromSegments(
   let marked = 0;
   let movedBytes = 0;
   const stepBytes = list.pace();
+  const rests = new Rests(list, work, SPEEDS.removal);
 
   const mark = (ref: ChangeRef, isMovedOut = false): void => {
     marks.getOrInsertComputed(list.all[indexOfSegment(list.all, ref)] as Segment, () => []).push(ref);
@@ -80,6 +82,8 @@ export async function removeFromSegments(
       if ((changes.at(-1) as StoredChange).revision > to) break;
       if (marked >= limits.removalStepChanges) await endStep(replaced.revision - 1);
       else if (work.batch.length >= limits.flushRecords) await work.flushed();
+      const rest = rests.after(changes);
+      if (rest !== undefined) await rest;
     }
   }
   if (!work.isCancelled()) await endStep(to);

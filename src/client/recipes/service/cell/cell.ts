@@ -130,6 +130,7 @@ export class Cell implements Resident {
     const { serving, watch } = this.#lane;
     this.#alarm?.cancel();
     this.#alarm = undefined;
+    let recover: (() => void) | undefined;
     try {
       for (let [failures, idleSteps] = [0, 0]; !watch.signal.aborted;) {
         this.#finishEnded();
@@ -137,7 +138,12 @@ export class Cell implements Resident {
           const progress = await this.#step();
           idleSteps = progress === 'idle' ? idleSteps + 1 : 0;
           invariant(idleSteps < IDLE_STEPS_MAX, 'service: a cell has work, but nothing to commit');
-          if (progress === 'committed') failures = 0;
+          if (progress === 'backOff') recover ??= this.#lane.places.fail();
+          if (progress === 'committed') {
+            failures = 0;
+            recover?.();
+            recover = undefined;
+          }
           if (progress === 'backOff' || (progress === 'committed' && this.#lane.places.isWanted)) this.#leavePlace();
           if (progress === 'backOff') await backOff(serving.connection, failures++, watch.signal);
         } else if (this.#commits?.crashes.hasCounts === true) await this.#commits.crashes.release();
@@ -146,6 +152,7 @@ export class Cell implements Resident {
     } catch (error) {
       watch.fail(error);
     }
+    recover?.();
     this.#work = undefined;
     const { restMs } = this.backlog;
     if (restMs !== undefined && !watch.signal.aborted)
@@ -163,8 +170,13 @@ export class Cell implements Resident {
   async #step(): Promise<Progress> {
     const { serving, watch, places } = this.#lane;
     const { backlog } = this;
+    let isLoading = !this.#hasPlace && (backlog.contents === undefined || backlog.sends.needsPage);
+    const endLoad = (): void => {
+      if (isLoading) places.loaded();
+      isLoading = false;
+    };
     if (!this.#hasPlace) {
-      if (!places.tryEnter()) await places.enter();
+      if (!places.tryEnter(isLoading)) await places.enter(isLoading);
       this.#hasPlace = true;
       serving.budget.keep(this);
     }
@@ -177,9 +189,11 @@ export class Cell implements Resident {
         // Neither read may outlast the step.
         const outcomes = await Promise.allSettled([wasLoaded || backlog.load(), page]);
         this.#account();
+        endLoad();
         for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
         if (!backlog.hasWork() || needsPage()) return 'repeat';
       }
+      endLoad();
       const contents = backlog.contents as NonNullable<Backlog['contents']>;
       // A repair takes effect at once.
       if (wasLoaded && contents.misplaced.size > 0)
@@ -187,6 +201,7 @@ export class Cell implements Resident {
       this.#commits ??= new CellCommits(this.#lane, backlog, contents);
       return await this.#commits.advance(contents);
     } catch (error) {
+      endLoad();
       if (error instanceof InvariantViolation) throw error;
       if (!watch.signal.aborted) serving.report(error);
       return 'backOff';

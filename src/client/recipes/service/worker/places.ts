@@ -7,8 +7,10 @@ import type { Budget } from './budget.js';
 export const PLACES_MAX = 64;
 /** While the worker's budget is exceeded. */
 export const PLACES_MIN = 4;
-/** The size of a cell is known only after its load, so the number of those that work rises gradually once some have had to wait. */
-const ADMITTED_AT_ONCE_MAX = 2;
+/** The size of a cell is known only after its load. So a series of loads begins with so many at a time, and each allows one more. */
+const LOADS_MIN = 2;
+/** While so many cells back off, the lane takes up no further ones, which would only fail in the same way. */
+export const FAILING_CELLS_MAX = 4 * PLACES_MAX;
 /** A method or a commit that takes longer no longer keeps other cells of its lane waiting for a place. */
 export const SLOW_MS = 250;
 /** So many slow cells let others have their places. */
@@ -19,14 +21,21 @@ export class Places {
   #taken = 0;
   /** The cells that have lent their places. */
   #slow = 0;
-  /** The cells that wait, in their order. */
-  readonly #waiting = new Set<() => void>();
+  /** The cells that have got a place for which they have yet to be loaded. */
+  #loads = 0;
+  #loadsMax = LOADS_MIN;
+  #failing = 0;
+  /** The cells that wait, in their order, and whether each needs a load. */
+  readonly #waiting = new Map<() => void, boolean>();
+  /** The searches that wait for fewer failing cells. */
+  readonly #held: (() => void)[] = [];
 
   constructor(budget: Budget) {
     this.#budget = budget;
   }
 
-  get #hasFree(): boolean {
+  #hasFree(needsLoad: boolean): boolean {
+    if (needsLoad && this.#loads >= this.#loadsMax) return false;
     return this.#taken - Math.min(this.#slow, SLOW_CELLS_MAX) < (this.#budget.isExceeded ? PLACES_MIN : PLACES_MAX);
   }
 
@@ -37,18 +46,39 @@ export class Places {
 
   /** Whether so many wait that the lane should leave the work of further cells in the store. */
   get isCrowded(): boolean {
-    return this.#waiting.size >= PLACES_MAX;
+    return this.#waiting.size >= PLACES_MAX || this.#failing >= FAILING_CELLS_MAX;
   }
 
-  tryEnter(): boolean {
-    const isFree = this.#waiting.size === 0 && this.#hasFree;
-    if (isFree) this.#taken++;
+  /** A cell that `needsLoad` must call `loaded` when it has tried that, or has given it up. */
+  tryEnter(needsLoad: boolean): boolean {
+    const isFree = this.#waiting.size === 0 && this.#hasFree(needsLoad);
+    if (isFree) this.#take(needsLoad);
     return isFree;
   }
 
+  #take(needsLoad: boolean): void {
+    this.#taken++;
+    this.#loads += Number(needsLoad);
+  }
+
+  loaded(): void {
+    this.#loads--;
+    this.#loadsMax = this.#budget.isExceeded ? LOADS_MIN : Math.min(PLACES_MAX, this.#loadsMax + 1);
+    this.#admit();
+    if (this.#loads === 0 && this.#waiting.size === 0) this.#loadsMax = LOADS_MIN;
+  }
+
+  /** Counts a cell whose store has failed, until the returned function is called. */
+  fail(): () => void {
+    this.#failing++;
+    return () => {
+      if (--this.#failing < FAILING_CELLS_MAX) for (const resolve of this.#held.splice(0)) resolve();
+    };
+  }
+
   /** Call it after `tryEnter` has failed. */
-  enter(): Promise<void> {
-    return new Promise((resolve) => void this.#waiting.add(resolve));
+  enter(needsLoad: boolean): Promise<void> {
+    return new Promise((resolve) => void this.#waiting.set(resolve, needsLoad));
   }
 
   leave(): void {
@@ -76,11 +106,10 @@ export class Places {
   }
 
   #admit(): void {
-    let left = ADMITTED_AT_ONCE_MAX;
-    for (const admit of this.#waiting) {
-      if (left-- === 0 || !this.#hasFree) return;
+    for (const [admit, needsLoad] of this.#waiting) {
+      if (!this.#hasFree(needsLoad)) return;
       this.#waiting.delete(admit);
-      this.#taken++;
+      this.#take(needsLoad);
       admit();
     }
   }
@@ -90,8 +119,9 @@ export class Places {
    * therefore cannot starve those that the lane has yet to find.
    */
   async turn(): Promise<void> {
-    if (!this.isCrowded) return;
-    await this.enter();
+    if (this.#failing >= FAILING_CELLS_MAX) await new Promise<void>((resolve) => void this.#held.push(resolve));
+    if (this.#waiting.size < PLACES_MAX) return;
+    await this.enter(false);
     this.leave();
   }
 }
