@@ -237,9 +237,9 @@ const COMMANDS: readonly CommandSpec[] = [
     path: 'service finish-upgrade',
     usage: 'service finish-upgrade <group>',
     args: ONLY_NAME,
-    summary: 'Deletes the tombstones that the upgrade from 0.6.0 has left at the old keys of values',
+    summary: 'Deletes the tombstones that an upgrade has left at the former keys of values',
     description: [
-      'Run it only when no program of 0.6.0 reads the service any more, because those then find every cell empty.',
+      'Run it only when no program of an earlier release reads the service, because those then find every cell empty.',
       'It also moves the values that they have written since the upgrade. It is safe to interrupt and to repeat.',
     ].join('\n'),
     examples: ['kvctl service finish-upgrade cells'],
