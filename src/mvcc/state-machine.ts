@@ -53,7 +53,7 @@ export async function finishDeletions(options: MvccOptions): Promise<void> {
 }
 
 export class MvccStore extends MvccReads {
-  /** Set while writes wait for the removal of compacted history. Watches must then not delay it. */
+  /** Set while writes wait for the removal of compacted history. Watches must then not delay it, and it does not rest. */
   isShortOfSpace = false;
   readonly #logger: Logger | undefined;
   readonly #executor: Executor;
@@ -73,7 +73,7 @@ export class MvccStore extends MvccReads {
     const { self, logger } = options;
     const { memory, writes } = this;
     this.#logger = logger;
-    this.#background = new BackgroundWork(memory, writes, logger);
+    this.#background = new BackgroundWork(memory, writes, logger, () => this.isShortOfSpace);
     const announce = (part: RevisionEvents): void => {
       for (const listener of this.#eventListeners) listener(part);
     };

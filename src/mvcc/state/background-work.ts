@@ -13,6 +13,7 @@ export class BackgroundWork {
   readonly #memory: Memory;
   readonly #writes: WriteBehind;
   readonly #logger: Logger | undefined;
+  readonly #isShortOfSpace: () => boolean;
   readonly #queue = new SerialQueue();
   /** Tasks that are running or queued. */
   #tasks = 0;
@@ -23,7 +24,8 @@ export class BackgroundWork {
   /** The newest removal, until it has ended. */
   removal: Promise<void> | undefined;
 
-  constructor(memory: Memory, writes: WriteBehind, logger: Logger | undefined) {
+  constructor(memory: Memory, writes: WriteBehind, logger: Logger | undefined, isShortOfSpace: () => boolean) {
+    this.#isShortOfSpace = isShortOfSpace;
     this.#memory = memory;
     this.#writes = writes;
     this.#logger = logger;
@@ -100,7 +102,7 @@ export class BackgroundWork {
       isCancelled: () => writes.isStopped || history !== memory.history,
       flushed: () => writes.flushed(),
       pause: () => writes.pause(),
-      rest: () => (this.#isHurried ? undefined : writes.rest()),
+      rest: () => (this.#isHurried || this.#isShortOfSpace() ? undefined : writes.rest()),
     };
   }
 

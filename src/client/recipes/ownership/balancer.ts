@@ -303,6 +303,7 @@ export class Balancer {
     const isAboveCap = (): boolean => from.capped > from.resourcesMax;
     if (from.intake !== 'none' && !isAboveCap()) return;
     for (const resource of resourcesOf(from).sort(heaviestFirst)) {
+      if (from.intake !== 'none' && !from.isCapped(resource.id)) continue;
       const to = this.#cheapest(resource, isHealthy);
       if (!isAboveCap() && (from.intake !== 'none' || to === undefined)) return;
       yield { resource: resource.id, from: from.id, ...(to && { to: to.id }) };

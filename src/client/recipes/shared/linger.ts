@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { ClientEnvironment, ClientTimer } from '../../base/environment.js';
 import { Pacer } from './pacer.js';
 
-/** The gap between two departures doubles with each useful wait, so callers that await their responses lose little to a trial. */
+/** The gap between two departures doubles with each wait, so callers that await their responses lose little to a trial. */
 const GAP_MS_MIN = 5;
 const GAP_MS_MAX = 20;
 /** Timers are no more exact than this. */

@@ -1,7 +1,7 @@
 // Decides whether work should wait for more work (docs/design/recipes.md). It has no timers, and its state has a fixed size.
 //
 // Waiting suits a load that arrives regardless of the responses. It slows down callers that await each response before their next
-// call, and no single wait tells the two apart. So the pacer measures the rate of arrivals without waits, and then allows waits for
+// call, and no single wait tells the two apart. So the pacer measures the rate of arrivals with short waits or none, and then allows full ones for
 // a *trial*, which fails as soon as that rate falls or the waits stop collecting.
 
 import type { ClientEnvironment } from '../../base/environment.js';

@@ -56,6 +56,11 @@ export class Backlog {
     return this.calls.size === 0 && this.sends.isEmpty && this.wakeUps.size === 0;
   }
 
+  /** Whether it must read before it can work, and so will grow by an unknown size. */
+  get needsLoad(): boolean {
+    return this.contents === undefined || this.sends.needsPage;
+  }
+
   #arrival(revision: number): Arrival {
     const hasWaitedForOwner = revision < this.#lane.resource.token;
     const environment = this.#environment;
@@ -101,8 +106,16 @@ export class Backlog {
   /** Ends the calls whose commit has succeeded, but whose events the watch will no longer deliver. */
   endAnswered(): void {
     for (const call of this.calls.all) if (call.answer !== undefined) this.removeCall(call);
-    for (const call of [...this.sends.window.values(), ...(this.contents?.schedule.dueCalls ?? [])])
-      if (call.answer !== undefined) this.#end(call);
+    for (const call of this.#unloadable) if (call.answer !== undefined) this.#end(call);
+  }
+
+  /** Call it before `unload`, after which nothing would notice that a commit without a response has ended a send or a timer. */
+  endDoubted(): void {
+    for (const call of this.#unloadable) if (call.isInDoubt) this.#end(call);
+  }
+
+  get #unloadable(): Call[] {
+    return [...this.sends.window.values(), ...(this.contents?.schedule.dueCalls ?? [])];
   }
 
   get hasEnded(): boolean {

@@ -68,7 +68,9 @@ export class Cell implements Resident {
   }
 
   unload(): void {
+    if (!this.#lane.watch.signal.aborted) this.backlog.endDoubted();
     this.backlog.unload();
+    this.#finishEnded();
     this.#account();
     this.#leaveIfDone();
   }
@@ -138,14 +140,15 @@ export class Cell implements Resident {
           const progress = await this.#step();
           idleSteps = progress === 'idle' ? idleSteps + 1 : 0;
           invariant(idleSteps < IDLE_STEPS_MAX, 'service: a cell has work, but nothing to commit');
-          if (progress === 'backOff') recover ??= this.#lane.places.fail();
+          const hasFailed = progress === 'backOff' || progress === 'laneFailed';
+          if (progress === 'laneFailed') recover ??= this.#lane.places.fail();
           if (progress === 'committed') {
             failures = 0;
             recover?.();
             recover = undefined;
           }
-          if (progress === 'backOff' || (progress === 'committed' && this.#lane.places.isWanted)) this.#leavePlace();
-          if (progress === 'backOff') await backOff(serving.connection, failures++, watch.signal);
+          if (hasFailed || (progress === 'committed' && this.#lane.places.isWanted)) this.#leavePlace();
+          if (hasFailed) await backOff(serving.connection, failures++, watch.signal);
         } else if (this.#commits?.crashes.hasCounts === true) await this.#commits.crashes.release();
         else break;
       }
@@ -170,13 +173,14 @@ export class Cell implements Resident {
   async #step(): Promise<Progress> {
     const { serving, watch, places } = this.#lane;
     const { backlog } = this;
-    let isLoading = !this.#hasPlace && (backlog.contents === undefined || backlog.sends.needsPage);
+    let isLoading = false;
     const endLoad = (): void => {
       if (isLoading) places.loaded();
       isLoading = false;
     };
     if (!this.#hasPlace) {
-      if (!places.tryEnter(isLoading)) await places.enter(isLoading);
+      const admission = places.tryEnter(backlog) ?? (await places.enter(backlog));
+      isLoading = admission === 'toLoad';
       this.#hasPlace = true;
       serving.budget.keep(this);
     }
@@ -204,7 +208,7 @@ export class Cell implements Resident {
       endLoad();
       if (error instanceof InvariantViolation) throw error;
       if (!watch.signal.aborted) serving.report(error);
-      return 'backOff';
+      return 'laneFailed';
     }
   }
 

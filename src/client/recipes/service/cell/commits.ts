@@ -35,9 +35,10 @@ const SET_ASIDE_MS = 10_000;
  * - `committed`: the cell may give up its place and its memory.
  * - `idle`: there was nothing to commit.
  * - `repeat`: its calls need another commit, and remember why.
- * - `backOff`: the store has failed, so the cell should wait without a place.
+ * - `backOff`: keys outside the lane may be unavailable, so the cell should wait without a place.
+ * - `laneFailed`: the same for the keys of the lane, which its other cells need too.
  */
-export type Progress = 'committed' | 'idle' | 'repeat' | 'backOff';
+export type Progress = 'committed' | 'idle' | 'repeat' | 'backOff' | 'laneFailed';
 
 /** A commit that has ended. It is no object literal, for the reason that `Batch` gives. */
 class Commit {
@@ -110,6 +111,7 @@ export class CellCommits {
     const beganMs = this.#environment.nowMs();
     const batch = new Batch(this.#lane, backlog, contents, {
       callsMax: this.#pace.callsMax,
+      isContended: this.#pace.conflicts > 0,
       stalledMs: backlog.stalls.requestTimeoutMs(beganMs),
     });
     backlog.changed = [];
@@ -169,7 +171,7 @@ export class CellCommits {
       for (const call of calls) call.pardon();
     }
     if (action === 'stall') return await this.#stall(calls);
-    if (action === 'backOff') return 'backOff';
+    if (action === 'backOff') return batch.staysInLane ? 'laneFailed' : 'backOff';
     if (charge !== undefined && isToBlame) this.#charge(first as Call, charge, error);
     return 'repeat';
   }
@@ -234,7 +236,7 @@ export class CellCommits {
 
   /** A send would block the cell for the whole outage, because it has no deadline. Calls pass it if the cell's own keys are available. */
   async #stall(calls: readonly Call[]): Promise<Progress> {
-    if (!(await this.#lane.watch.isStoreResponsive())) return 'backOff';
+    if (!(await this.#lane.watch.isStoreResponsive())) return 'laneFailed';
     const waitMs = this.#backlog.stalls.record(this.#environment.nowMs());
     if (waitMs === 0) return 'backOff';
     for (const call of calls) if (call.kind !== 'call') this.#setAside(call, waitMs);

@@ -13,6 +13,7 @@ import { internalsOf } from '../../../stm/internals.js';
 import { isRevisionMissing } from '../../../stm/misuse.js';
 import { ReadSet } from '../../../stm/read-set.js';
 import { type StmPart, WriteSet } from '../../../stm/write-set.js';
+import { commitOnce } from '../../shared/commits.js';
 import { takeTurn } from '../../shared/turns.js';
 import type { Backlog } from '../cell/backlog.js';
 import type { Answer, Call } from '../cell/call.js';
@@ -48,6 +49,8 @@ const NO_OPTIONS = {};
 
 export interface BatchPlan {
   readonly callsMax: number;
+  /** The cell's last commit has had a conflict. Waiting for others would only give its rivals more time. */
+  readonly isContended: boolean;
   /** The timeout of the reads of a send or a timer, and of their commit if it uses keys outside the lane. */
   readonly stalledMs: number | undefined;
 }
@@ -188,14 +191,17 @@ export class Batch implements RunningCell, CommitSource {
 
   #send({ compare, writes, parts, failure }: CommitRequest): Promise<TxnResponse> {
     const footprint = this.#footprint as Footprint;
-    const { stalledMs } = this.#plan;
+    const { stalledMs, isContended } = this.#plan;
     const isStalled =
       stalledMs !== undefined && !footprint.staysInLane && this.calls.some(({ kind }) => kind !== 'call');
     const success = nestWrites(writes, compare.length, parts.length).concat(parts);
     const txn = { compare, success, failure, reserve: this.#reserve };
     this.comparisons = compare;
     const { serving, keys, places } = this.lane;
-    const response = serving.commits.send(keys, txn, footprint, isStalled ? { timeoutMs: stalledMs } : NO_OPTIONS);
+    const options = isStalled ? { timeoutMs: stalledMs } : NO_OPTIONS;
+    const response = isContended
+      ? commitOnce(serving.connection, txn, options)
+      : serving.commits.send(keys, txn, footprint, options);
     // It may need a partition that is unavailable, and that the lane's other cells do not need.
     return footprint.staysInLane ? response : places.lendIfSlow(serving.connection.environment, response);
   }

@@ -16,6 +16,14 @@ export const SLOW_MS = 250;
 /** So many slow cells let others have their places. */
 export const SLOW_CELLS_MAX = 4 * PLACES_MAX;
 
+/** A cell may be unloaded while it waits. */
+interface Entrant {
+  readonly needsLoad: boolean;
+}
+
+/** After `toLoad`, the cell must call `loaded` when it has tried that, or has given it up. */
+type Admission = 'toLoad' | 'toWork';
+
 export class Places {
   readonly #budget: Budget;
   #taken = 0;
@@ -25,8 +33,8 @@ export class Places {
   #loads = 0;
   #loadsMax = LOADS_MIN;
   #failing = 0;
-  /** The cells that wait, in their order, and whether each needs a load. */
-  readonly #waiting = new Map<() => void, boolean>();
+  /** The cells that wait, in their order. */
+  readonly #waiting = new Map<(admission: Admission) => void, Entrant>();
   /** The searches that wait for fewer failing cells. */
   readonly #held: (() => void)[] = [];
 
@@ -34,8 +42,7 @@ export class Places {
     this.#budget = budget;
   }
 
-  #hasFree(needsLoad: boolean): boolean {
-    if (needsLoad && this.#loads >= this.#loadsMax) return false;
+  get #hasFree(): boolean {
     return this.#taken - Math.min(this.#slow, SLOW_CELLS_MAX) < (this.#budget.isExceeded ? PLACES_MIN : PLACES_MAX);
   }
 
@@ -49,16 +56,15 @@ export class Places {
     return this.#waiting.size >= PLACES_MAX || this.#failing >= FAILING_CELLS_MAX;
   }
 
-  /** A cell that `needsLoad` must call `loaded` when it has tried that, or has given it up. */
-  tryEnter(needsLoad: boolean): boolean {
-    const isFree = this.#waiting.size === 0 && this.#hasFree(needsLoad);
-    if (isFree) this.#take(needsLoad);
-    return isFree;
+  tryEnter(entrant: Entrant): Admission | undefined {
+    return this.#waiting.size === 0 && this.#hasFree ? this.#take(entrant) : undefined;
   }
 
-  #take(needsLoad: boolean): void {
+  #take({ needsLoad }: Entrant): Admission | undefined {
+    if (needsLoad && this.#loads >= this.#loadsMax) return undefined;
     this.#taken++;
     this.#loads += Number(needsLoad);
+    return needsLoad ? 'toLoad' : 'toWork';
   }
 
   loaded(): void {
@@ -77,8 +83,11 @@ export class Places {
   }
 
   /** Call it after `tryEnter` has failed. */
-  enter(needsLoad: boolean): Promise<void> {
-    return new Promise((resolve) => void this.#waiting.set(resolve, needsLoad));
+  enter(entrant: Entrant): Promise<Admission> {
+    return new Promise((resolve) => {
+      this.#waiting.set(resolve, entrant);
+      if (!entrant.needsLoad) this.#admit();
+    });
   }
 
   leave(): void {
@@ -106,11 +115,13 @@ export class Places {
   }
 
   #admit(): void {
-    for (const [admit, needsLoad] of this.#waiting) {
-      if (!this.#hasFree(needsLoad)) return;
+    for (const [admit, entrant] of this.#waiting) {
+      if (!this.#hasFree) return;
+      // A loaded cell passes those that wait only for other loads.
+      const admission = this.#take(entrant);
+      if (admission === undefined) continue;
       this.#waiting.delete(admit);
-      this.#take(needsLoad);
-      admit();
+      admit(admission);
     }
   }
 
@@ -121,7 +132,8 @@ export class Places {
   async turn(): Promise<void> {
     if (this.#failing >= FAILING_CELLS_MAX) await new Promise<void>((resolve) => void this.#held.push(resolve));
     if (this.#waiting.size < PLACES_MAX) return;
-    await this.enter(false);
+    await this.enter({ needsLoad: true });
+    this.#loads--;
     this.leave();
   }
 }
