@@ -8,7 +8,7 @@ import { type Client, Code, op } from '../../../src/client/index.js';
 import { Kv } from '../../../src/client/kv/kv.js';
 import { Layout } from '../../../src/client/recipes/ownership/layout.js';
 import { Mover } from '../../../src/client/recipes/service/migration/mover.js';
-import { oldKeysUnder } from '../../../src/client/recipes/service/migration/old-keys.js';
+import { oldKeysOfGroup } from '../../../src/client/recipes/service/migration/old-keys.js';
 import { FIVE, regionsTest } from '../../support/harness/regions-test.js';
 import { seeds } from '../../support/seeds.js';
 import { inScene, type Scene } from './recipe-scene.js';
@@ -106,7 +106,7 @@ for (const seed of seeds(10))
         const connection = cluster.connection(name);
         const access = { connection, kv: new Kv(connection), watches: client.watch, layout: new Layout('diary') };
         const mover = new Mover(access, new AbortController().signal, { onMoved: () => sleep(random.below(3)) });
-        await mover.move(oldKeysUnder(access, 'diary/', mover.send), Number.MAX_SAFE_INTEGER);
+        await mover.move(oldKeysOfGroup(access, mover.send), Number.MAX_SAFE_INTEGER);
       };
       await Promise.all([move('first'), move('second')]);
       await diaryOf(client).serve();

@@ -3,20 +3,28 @@
 import { expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
-import { type Client, Code, type Session, typed } from '../../../src/client/index.js';
+import { type Client, Code, op, type Session, typed } from '../../../src/client/index.js';
 import { Kv } from '../../../src/client/kv/kv.js';
+import type { GroupAccess } from '../../../src/client/recipes/ownership/context.js';
+import { LANES } from '../../../src/client/recipes/ownership/lanes.js';
 import { Layout } from '../../../src/client/recipes/ownership/layout.js';
+import { hasOldKeys } from '../../../src/client/recipes/service/migration/old-keys.js';
 import { finishUpgrade } from '../../../src/client/recipes/service/migration/upgrade.js';
 import { inspectGroup } from '../../../src/client/recipes/service/status/status.js';
 import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import { cellKeys } from '../../support/service-keys.js';
-import { collect, inScene } from './recipe-scene.js';
+import { collect, inScene, type Scene } from './recipe-scene.js';
 import { DISTANT_MS, diaryOf, expectMigrated, keysOfCells, OldProgram, writeOldGroup } from './service-old-keys.js';
 
 const FORMAT = 'diary/.group/format';
 const BRIEFLY = { timeoutMs: 1_000 };
 
 const failure = (code: Code, text: string) => ({ code, message: expect.stringContaining(text) });
+
+function accessOf({ client, cluster }: Pick<Scene, 'client' | 'cluster'>): GroupAccess {
+  const connection = cluster.connection('operator');
+  return { connection, kv: new Kv(connection), watches: client.watch, layout: new Layout('diary') };
+}
 
 const registerOldWorker = (client: Client, { lease }: Session) =>
   client.kv.put(
@@ -103,12 +111,92 @@ it.each(['withdrawn', 'replaced'])('a copied call has no effect if its original 
   }),
 );
 
+it('runs an old call that a new caller has withdrawn only if its own caller stores it again', () =>
+  inScene(async ({ client, session, sleep }) => {
+    const [diary, group, old] = [diaryOf(client), client.ownership.group('diary'), new OldProgram(client)];
+    const keys = cellKeys('diary', 'a');
+    // The worker adopts cells, but has no room for the lane of this one.
+    const worker = await diary.serve({ resourcesMax: 1 });
+    await old.call('a', 'old', 'x', session.lease);
+    await sleep(3_000);
+    expect(await client.kv.getText(`${keys.calls}note/x`)).toContain('originalRevision');
+    await expect(diary.at('a').note('old', { id: 'x', ...BRIEFLY })).rejects.toThrow('no effect');
+    await worker.close();
+    await diary.serve();
+    await group.add(['a']);
+    await sleep(3_000);
+    expect([await diary.at('a').notes(), await keysOfCells(client)]).toEqual([[], []]);
+    await old.call('a', 'old', 'x', session.lease);
+    await sleep(3_000);
+    expect(await diary.at('a').notes()).toEqual(['old']);
+    expect(await client.kv.getText('diary/a/results/note/x')).toBe('{"value":"old"}');
+  }));
+
+it('gives an old call the later success of its ID', () =>
+  inScene(async ({ client, session, sleep }) => {
+    const diary = diaryOf(client);
+    await diary.serve();
+    await new OldProgram(client).put('a/owner/calls/note/x', { input: 'once' }, session.lease);
+    await diary.at('a').note('once', { id: 'x' });
+    await client.ownership.group('diary').add(['a']);
+    await sleep(2_000);
+    expect(await diary.at('a').notes()).toEqual(['once']);
+    expect(JSON.parse((await client.kv.getText('diary/a/results/note/x')) ?? '')).toMatchObject({ value: 'once' });
+  }));
+
+it('adopts only the calls, sends and timers of a cell', () =>
+  inScene(async ({ client, sleep }) => {
+    const [diary, old, keys] = [diaryOf(client), new OldProgram(client), cellKeys('diary', 'a')];
+    await diary.serve();
+    const left = ['a/owner/state/guests/1', 'a/results/note/x', 'a/stored/pages/1'];
+    for (const path of left) await old.put(path, { value: 1 });
+    await old.put('a/owner/timers/t', { method: 'note', input: 'timer', dueMs: 1 });
+    await old.send('a', ['sent']);
+    await sleep(2_000);
+    expect((await diary.at('a').notes()).toSorted()).toEqual(['sent', 'timer']);
+    expect(await keysOfCells(client)).toEqual(left);
+    const copies = [`${keys.state}guests/1`, keys.result('note', 'x'), `${keys.stored}pages/1`];
+    for (const key of copies) expect(await client.kv.get(key)).toBeUndefined();
+  }));
+
+it.each([1, 4])('looks for old keys with one request that reads no new key, in %i partitions', (partitions) =>
+  inScene(
+    async ({ client, cluster }) => {
+      const access = accessOf({ client, cluster });
+      const putAll = (keys: readonly string[]) =>
+        client.kv
+          .txn()
+          .do(...keys.map((key) => op.put(`diary/${key}`, '1')))
+          .commit();
+      await putAll(['.group', ...LANES].map((segment) => `${segment}/stored/a/pages/1`));
+      const responses: unknown[] = [];
+      const isFound = await hasOldKeys(access, async (request) => {
+        const response = await request({});
+        responses.push(response);
+        return response;
+      });
+      const empty = Array(66).fill({ responseRange: { kvs: [] } });
+      expect([isFound, responses]).toMatchObject([false, [{ responses: empty }]]);
+
+      // The program's own keys fill the first page of the last gap.
+      await putAll(Array.from({ length: 110 }, (_, i) => `a/mine/${i}`));
+      for (const cell of ['-', '.group-', '.group0', '.lane-07-', '.lane-070', '.lane-630', 'é']) {
+        await putAll([`${cell}/stored/pages/1`]);
+        expect(await hasOldKeys(access, (request) => request({})), cell).toBe(true);
+        await client.kv.deletePrefix(`diary/${cell}/`);
+      }
+      expect(await hasOldKeys(access, (request) => request({}))).toBe(false);
+    },
+    1,
+    partitions,
+  ),
+);
+
 it('never takes a tombstone for a value, and the last step deletes them and moves later writes', () =>
   inScene(async ({ client, cluster, session, sleep }) => {
     const [diary, old] = [diaryOf(client), new OldProgram(client)];
-    const connection = cluster.connection('operator');
-    const access = { connection, kv: new Kv(connection), watches: client.watch, layout: new Layout('diary') };
-    const finish = (): Promise<number> => finishUpgrade(access, new AbortController().signal);
+    const access = accessOf({ client, cluster });
+    const finish = () => finishUpgrade(access, new AbortController().signal);
     for (const id of ['kept', 'deleted', 'rewritten']) await old.put(`a/stored/pages/${id}`, id);
     await old.put('a/owner/state/guests/1', 1, session.lease);
     await old.put('a/mine', 'kept');
@@ -120,7 +208,7 @@ it('never takes a tombstone for a value, and the last step deletes them and move
     await old.send('a', ['sent']);
     await sleep(1_000);
     await old.put('a/stored/pages/rewritten', 'later');
-    expect(await finish()).toBe(4);
+    expect(await finish()).toEqual({ removed: 3, moved: 1 });
     expect(await keysOfCells(client)).toEqual(['a/mine']);
     expect((await collect(pages.scan())).map(({ value }) => value)).toEqual(['kept', 'later']);
     expect(await diary.at('a').guestList()).toEqual([1]);
@@ -198,6 +286,16 @@ it.each([[[64]], [[32, 32]]])('moves the sends of an old caller although lanes f
     expect([...Map.groupBy(after, ({ worker }) => worker).values()].map(({ length }) => length)).toEqual(caps);
   }),
 );
+
+it('moves the sends of an old caller although the caps leave lanes without an owner', () =>
+  inScene(async ({ client, sleep }) => {
+    await diaryOf(client).serve({ resourcesMax: 32 });
+    await sleep(3_000);
+    await new OldProgram(client).send('a', ['sent']);
+    await sleep(3_000);
+    expect(await keysOfCells(client)).toEqual([]);
+    expect(await client.ownership.group('diary').resources()).toHaveLength(64);
+  }));
 
 it('keeps every reader and writer away from old keys, and lets them go on after the migration', () =>
   inScene(async ({ client, process }) => {

@@ -96,8 +96,10 @@ export const call = onRecipe(async (target) => {
 
 /** [compat:data] */
 export const finish = onRecipe(async (target) => {
-  const count = await finishUpgrade(await openService(target), untilInterrupted());
-  await printCount(target.context, count, 'removed');
+  const { removed, moved } = await finishUpgrade(await openService(target), untilInterrupted());
+  const records = [Object.entries({ removed, moved })];
+  const picture = `tombstones removed: ${removed}\nvalues moved: ${moved}\n`;
+  (await target.context.printer()).report({ header: undefined, title: 'result', records, picture });
 });
 
 export const state = onRecipe(async (target) => {

@@ -175,6 +175,45 @@ it('takes the excess from a worker above its cap, even if no other has room', ()
   expect([group.ownedBy('w0').length, group.ownedBy('w1').length]).toEqual([1, 5]);
 });
 
+describe('with resources that do not count against the caps', () => {
+  /** Each worker has a cap and its resources. Only those that are named like lanes are capped. */
+  function balancerOf(workers: Record<string, [resourcesMax: number, ...ids: string[]]>): Balancer {
+    const balancer = new Balancer();
+    for (const [worker, [resourcesMax, ...ids]] of Object.entries(workers)) {
+      balancer.setWorker(worker, { weight: 1, zone: '', resourcesMax, isCapped: (id) => id.startsWith('lane') });
+      for (const id of ids) {
+        balancer.setResource(id, { weight: 1, zone: '' });
+        balancer.setAssigned(worker, id, true);
+      }
+    }
+    return balancer;
+  }
+
+  it('one is placed although an earlier resource finds no room', () => {
+    const balancer = balancerOf({ w: [1, 'lane 1'] });
+    for (const id of ['lane 2', 'cell']) balancer.setResource(id, { weight: 1, zone: '' });
+    expect(balancer.plan(120)).toEqual([{ resource: 'cell', to: 'w' }]);
+  });
+
+  it('a capped resource does not follow one to a full worker', () => {
+    const balancer = balancerOf({
+      full: [1, 'lane 1'],
+      adopting: [9, 'cell', 'lane 2'],
+      busy: [9, 'lane 3', 'lane 4', 'lane 5', 'lane 6', 'lane 7'],
+    });
+    // The first resource that is tried has no cap, and fits best on the full worker.
+    const isPinned = (id: string): boolean => id === 'lane 1';
+    const moves = balancer.plan(120, { ...NO_POLICY, isPinned });
+    expect(moves[0]).toEqual({ resource: 'lane 3', from: 'busy', to: 'adopting' });
+    expect(moves.filter(({ resource, to }) => resource !== 'cell' && to === 'full')).toEqual([]);
+  });
+
+  it('a worker above its cap keeps them', () => {
+    const balancer = balancerOf({ w: [1, 'cell', 'lane 1', 'lane 2'] });
+    expect(balancer.plan(120)).toEqual([{ resource: 'lane 1', from: 'w' }]);
+  });
+});
+
 it('asks for the homes of unassigned resources once for each batch, and still finds a surplus assignment', () => {
   const balancer = new Balancer();
   balancer.setWorker('w', { weight: 1, zone: '' });

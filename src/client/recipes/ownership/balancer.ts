@@ -293,8 +293,7 @@ export class Balancer {
     }
     for (const resource of unassigned.sort(heaviestFirst)) {
       const to = this.#cheapest(resource, isHealthy) ?? this.#cheapest(resource, ({ intake }) => intake !== 'none');
-      if (to === undefined) return;
-      yield { resource: resource.id, to: to.id };
+      if (to !== undefined) yield { resource: resource.id, to: to.id };
     }
   }
 
@@ -330,7 +329,9 @@ export class Balancer {
       for (const [name, members] of from.classes) {
         const resource = firstUnpinned(members, policy);
         if (resource === undefined) continue;
-        const to = targets.get(name) ?? this.#cheapest(resource, evensOut);
+        const known = targets.get(name);
+        // A full worker may be the target of an uncapped resource of the same class.
+        const to = known !== undefined && hasRoom(known, resource.id) ? known : this.#cheapest(resource, evensOut);
         if (to === undefined) return undefined;
         targets.set(name, to);
         const saving = this.#cost(resource, from, from.load - resource.weight) - this.#cost(resource, to, to.load);

@@ -1,5 +1,5 @@
-// A caller of 0.6.0 that still runs stores old keys, and adds their cell to the group. The worker that acquires the cell moves
-// them to its lane, and removes the cell again. [compat:data]
+// A caller of 0.6.0 that still runs stores old keys, and adds their cell to the group. The worker that acquires the cell moves its calls,
+// sends and timers to its lane, and removes the cell again. The migration has copied the results, and values wait for finish.ts. [compat:data]
 
 import { type CompareInit, SpaceReserve } from '../../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../../errors/service.js';
@@ -7,11 +7,18 @@ import { prefixEnd } from '../../../base/bytes.js';
 import { op, Txn, when } from '../../../kv/txn.js';
 import { firstEvent } from '../../../watch/watcher.js';
 import type { GroupAccess } from '../../ownership/context.js';
+import type { Layout } from '../../ownership/layout.js';
 import type { OwnedResource } from '../../ownership/owned.js';
 import { Mover } from './mover.js';
 import { refusePlacedCells } from './obstacles.js';
-import { isValue, type OldKey, oldKeysUnder, type Send } from './old-keys.js';
+import { type OldKey, oldKeysUnder, type Send } from './old-keys.js';
 import { readGroup } from './prepare.js';
+
+const ADOPTED = ['calls', 'sends', 'timers'] as const;
+
+type Adopted = (typeof ADOPTED)[number];
+
+const prefixOf = (layout: Layout, cell: string, kind: Adopted): string => `${layout.owner(cell)}/${kind}/`;
 
 /** The handler of a resource that is no lane, which an old caller or `group.add` has added. It returns when the resource's signal aborts. */
 export async function adoptCell(access: GroupAccess, resource: OwnedResource): Promise<void> {
@@ -35,8 +42,8 @@ export async function adoptCell(access: GroupAccess, resource: OwnedResource): P
  * is harmless, because each call and send that is stored after it adds the cell again.
  */
 function removalOf({ kv, layout }: GroupAccess, cell: string, revision: number): Txn {
-  const noneAfter = (kind: string, latest: number): CompareInit => {
-    const prefix = `${layout.owner(cell)}/${kind}/`;
+  const noneAfter = (kind: Adopted, latest: number): CompareInit => {
+    const prefix = prefixOf(layout, cell, kind);
     return when.all(when.modRevision(`${prefix}\0`, '<', latest + 1), prefixEnd(prefix));
   };
   return Txn.setReserve(kv.txn(), SpaceReserve.FULL_RESERVE)
@@ -45,25 +52,20 @@ function removalOf({ kv, layout }: GroupAccess, cell: string, revision: number):
 }
 
 async function* movableKeys(access: GroupAccess, { id, signal }: OwnedResource, send: Send): AsyncGenerator<OldKey[]> {
-  let migrated = 0;
-  for await (const page of oldKeysUnder(access, access.layout.prefix(id), send)) {
-    if (page.every(({ kind }) => kind === 'owner')) continue;
-    migrated ||= await revisionOfMigration(access, id, signal, send);
-    // The tombstones of a large cell are not read again for each send.
-    yield page.filter((old) => !isValue(old) || old.modRevision > migrated);
+  const prefixes = ADOPTED.map((kind) => prefixOf(access.layout, id, kind));
+  let isChecked = false;
+  for await (const page of oldKeysUnder(access, prefixes, send)) {
+    if (page.length === 0) continue;
+    if (!isChecked) await refuseUnmovable(access, id, signal, send);
+    isChecked = true;
+    yield page;
   }
 }
 
 /** Rejects if the keys of `cell` must not move. */
-async function revisionOfMigration(
-  access: GroupAccess,
-  cell: string,
-  signal: AbortSignal,
-  send: Send,
-): Promise<number> {
+async function refuseUnmovable(access: GroupAccess, cell: string, signal: AbortSignal, send: Send): Promise<void> {
   // After a restore, the cell may belong to a group that old workers serve again.
-  const { format, formatRevision } = await send(() => readGroup(access, signal));
+  const { format } = await send(() => readGroup(access, signal));
   if (format.state !== 'current') throw serviceErrors.notUpgraded(access.layout.name);
   await send(() => refusePlacedCells(access, signal, cell));
-  return formatRevision;
 }

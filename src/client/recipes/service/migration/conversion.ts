@@ -5,12 +5,12 @@
 
 import type { KeyValue } from '../../../../../proto/gen/kv.js';
 import type { CompareInit, RequestOpInit } from '../../../../../proto/gen/rpc.js';
-import { keyOfName, textOfName } from '../../../base/bytes.js';
+import { keyOfName, prefixEnd, textOfName } from '../../../base/bytes.js';
 import { op, when } from '../../../kv/txn.js';
 import type { Layout } from '../../ownership/layout.js';
 import { hashOfInput } from '../stored/input-hash.js';
 import { type CellKeys, keysOf, splitName } from '../stored/keys.js';
-import { isFailure } from '../stored/results.js';
+import { isFailure, START_OF_FAILURE } from '../stored/results.js';
 import { decodeSend, encodeSend, type SendRecord } from '../stored/sends.js';
 import { MOVED, stampOf } from '../stored/stamps.js';
 import { copyOf } from './copied-calls.js';
@@ -73,9 +73,20 @@ const unlessNewer = (key: string | Uint8Array, { kv }: Entry): RequestOpInit =>
 const stampAt = (revision: number, { order = 0 }: SendRecord): string =>
   stampOf(revision, Math.min(Math.max(0, Math.floor(order)), ORDER_MAX), MOVED);
 
+/**
+ * A new caller that has withdrawn the ID since the call was stored has been told that it had no effect. So a later error ends the
+ * original, as it ends a new call. An old caller that still waits stores its call again.
+ */
 function copyCall(keys: CellKeys, entry: Entry): RequestOpInit {
-  const key = under(keys.calls, entry);
-  return onlyIf([when.missing(key)], put(key, copyOf(entry.kv), entry.kv));
+  const { kv } = entry;
+  const [key, result] = [under(keys.calls, entry), keys.result(...methodAndId(entry))];
+  const hasFailedSince = [
+    when.modRevision(result, '>', kv.modRevision),
+    when.value(result, '>', START_OF_FAILURE),
+    when.value(result, '<', prefixEnd(START_OF_FAILURE)),
+  ];
+  const copy = onlyIf([when.missing(key)], put(key, copyOf(kv), kv));
+  return { requestTxn: { compare: hasFailedSince, success: [op.delete(kv.key)], failure: [copy] } };
 }
 
 /** Undefined for a dead letter, and for a send that waits for its first attempt. A requeued timer had no due time. */
@@ -108,7 +119,7 @@ function moveSend(converting: Converting, keys: CellKeys, entry: Entry, order: n
 }
 
 /** A key of `state` without an ID marks deletions for the calls that are running. */
-const hasValue = (entry: Entry): boolean =>
+export const hasValue = (entry: Entry): boolean =>
   isValue(entry) && entry.name.indexOf('/') < entry.name.length - 1 && !TOMBSTONE.equals(entry.kv.value);
 
 /** Calls and results stay, because their old callers may still use them. They expire with their leases. */

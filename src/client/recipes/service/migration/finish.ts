@@ -2,22 +2,30 @@
 
 import { serviceErrors } from '../../../../errors/service.js';
 import type { GroupAccess } from '../../ownership/context.js';
+import { type Entry, hasValue } from './conversion.js';
 import { Mover } from './mover.js';
-import { isValue, type OldKey, oldKeysUnder } from './old-keys.js';
+import { isValue, type OldKey, oldKeysOfGroup } from './old-keys.js';
 import { readGroup } from './prepare.js';
 
-/** Deletes the tombstones of a migrated group, and moves the values that old programs have written since. Resolves to the number of both. */
-export async function finishUpgrade(access: GroupAccess, signal: AbortSignal): Promise<number> {
+export interface Finished {
+  /** The number of tombstones. */
+  removed: number;
+  /** The number of values that old programs have written. A newer value at the new key stays. */
+  moved: number;
+}
+
+/** Deletes the tombstones of a migrated group, and moves the values that old programs have written since. */
+export async function finishUpgrade(access: GroupAccess, signal: AbortSignal): Promise<Finished> {
   const { format } = await readGroup(access, signal);
   if (format.state !== 'current') throw serviceErrors.notUpgraded(access.layout.name);
-  let count = 0;
-  const onMoved = async (keys: number): Promise<void> => {
-    count += keys;
+  const finished: Finished = { removed: 0, moved: 0 };
+  const onMoved = async (_keys: number, entries: readonly Entry[]): Promise<void> => {
+    for (const entry of entries) finished[hasValue(entry) ? 'moved' : 'removed']++;
   };
   const mover = new Mover(access, signal, { onMoved, leavesTombstones: false });
   async function* values(): AsyncGenerator<OldKey[]> {
-    for await (const page of oldKeysUnder(access, `${access.layout.name}/`, mover.send)) yield page.filter(isValue);
+    for await (const page of oldKeysOfGroup(access, mover.send)) yield page.filter(isValue);
   }
   await mover.move(values(), 0);
-  return count;
+  return finished;
 }

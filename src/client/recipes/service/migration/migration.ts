@@ -12,7 +12,7 @@ import type { GroupAccess } from '../../ownership/context.js';
 import { commitRepeatable } from '../../shared/commits.js';
 import { describeProgress, encodeFormat, type MigrationProgress } from './format.js';
 import { Mover } from './mover.js';
-import { type OldKey, oldKeysUnder } from './old-keys.js';
+import { type OldKey, oldKeysOfGroup } from './old-keys.js';
 
 const PUBLISH_EVERY_MS = 1_000;
 const WARN_AFTER_MS = 3_000;
@@ -59,7 +59,7 @@ export class Migration {
   }
 
   async *#pages(): AsyncGenerator<OldKey[]> {
-    for await (const page of oldKeysUnder(this.#access, `${this.#access.layout.name}/`, this.#mover.send)) {
+    for await (const page of oldKeysOfGroup(this.#access, this.#mover.send)) {
       await this.#advance(0);
       yield page;
     }

@@ -28,9 +28,14 @@ const KEY_USES = 6;
 
 const sizeOf = ({ kv }: Entry): number => KEY_USES * kv.key.length + kv.value.length;
 
+type OnMoved = (keys: number, moved: readonly Entry[]) => Promise<void>;
+
 export interface MoverOptions {
-  /** It is awaited after each transaction, with the number of keys that are newly done. It may throw to end the work. */
-  readonly onMoved?: (keys: number) => Promise<void>;
+  /**
+   * It is awaited after each transaction, with the number of keys that are newly done, and those of them that have needed a move.
+   * It may throw to end the work.
+   */
+  readonly onMoved?: OnMoved;
   /** With false, the mover also deletes the tombstones that it finds. */
   readonly leavesTombstones?: boolean;
 }
@@ -38,7 +43,7 @@ export interface MoverOptions {
 export class Mover {
   readonly #access: GroupAccess;
   readonly #signal: AbortSignal;
-  readonly #onMoved: (keys: number) => Promise<void>;
+  readonly #onMoved: OnMoved;
   readonly #leavesTombstones: boolean;
   /** It follows the size of the values, which a listing does not tell. */
   #keysPerTxn = KEYS_PER_TXN_FIRST;
@@ -75,14 +80,14 @@ export class Mover {
     for (let start = 0, end = 0; start < round.length; start = end) {
       end = Math.min(start + this.#keysPerTxn, round.length);
       while (areOfOneCommit(round[end - 1] as OldKey, round[end])) end++;
-      let entries = await this.#read(round.slice(start, end));
-      while (entries.length > 0) {
+      const found = await this.#read(round.slice(start, end));
+      for (let entries = found; entries.length > 0;) {
         const portion = this.#portionOf(entries);
         const rest = entries.slice(portion.length);
         entries = (await this.#commit(portion)) ? rest : [...(await this.#read(portion)), ...rest];
-        await this.#onMoved(0);
+        await this.#onMoved(0, []);
       }
-      await this.#onMoved(end - start);
+      await this.#onMoved(end - start, found);
     }
   }
 

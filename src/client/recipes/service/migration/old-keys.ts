@@ -11,14 +11,17 @@
 
 import { isUtf8 } from 'node:buffer';
 import type { KeyValue } from '../../../../../proto/gen/kv.js';
+import type { RangeResponse } from '../../../../../proto/gen/rpc.js';
 import { FROM_KEY, nameOf, prefixEnd } from '../../../base/bytes.js';
 import { op } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
-import { isLane } from '../../ownership/lanes.js';
+import { LANES } from '../../ownership/lanes.js';
 import { GROUP_SEGMENT } from '../../ownership/layout.js';
 import { utf8 } from '../../shared/reader.js';
 
 const PAGE_KEYS = 2_000;
+/** The first pages of all ranges share a request. */
+const FIRST_PAGE_KEYS = 100;
 
 /** What follows GROUP/CELL/ in each kind of key, up to its `name`. */
 const PATHS = {
@@ -57,11 +60,9 @@ function segmentOf(groupBytes: number, key: Uint8Array): string | undefined {
   return end > groupBytes && isUtf8(segment) ? utf8(segment) : undefined;
 }
 
-const isCell = (segment: string): boolean => segment !== GROUP_SEGMENT && !isLane(segment);
-
 function parse(groupBytes: number, { key, createRevision, modRevision }: KeyValue): OldKey | undefined {
   const cell = segmentOf(groupBytes, key);
-  if (cell === undefined || !isCell(cell)) return undefined;
+  if (cell === undefined) return undefined;
   const whole = nameOf(key);
   const rest = whole.slice(whole.indexOf('/', groupBytes) + 1);
   const kind = KINDS.find((one) => PATHS[one].test(rest));
@@ -71,27 +72,48 @@ function parse(groupBytes: number, { key, createRevision, modRevision }: KeyValu
 /** Sends a request, perhaps more than once. */
 export type Send = <T>(request: (options: { readonly signal?: AbortSignal }) => Promise<T>) => Promise<T>;
 
+type Range = readonly [from: Uint8Array, end: Uint8Array];
+
 /**
- * Yields the old keys under `prefix`, in pages that may be empty. It reads no values, and each page at the latest revision, so a
+ * Yields the old keys in `ranges`, in pages that may be empty. It reads no values, and each page at the latest revision, so a
  * compaction does not end it.
  */
-export async function* oldKeysUnder({ kv, layout }: GroupAccess, prefix: string, send: Send): AsyncGenerator<OldKey[]> {
+async function* oldKeysIn({ kv, layout }: GroupAccess, ranges: readonly Range[], send: Send): AsyncGenerator<OldKey[]> {
   const groupBytes = Buffer.byteLength(`${layout.name}/`);
-  const end = prefixEnd(prefix);
-  for (let from: Uint8Array | undefined = Buffer.from(prefix); from !== undefined;) {
-    const range = op.range(from, end, { keysOnly: true, limit: PAGE_KEYS });
-    const { responses } = await send((options) => kv.txn().do(range).commit(options));
-    const { kvs = [], more = false } = responses[0]?.responseRange ?? {};
-    yield kvs.flatMap((one) => parse(groupBytes, one) ?? []);
-    const last = more ? kvs.at(-1)?.key : undefined;
-    const segment = last && segmentOf(groupBytes, last);
-    // The rest of a lane or of the group's own keys is skipped.
-    if (segment !== undefined && !isCell(segment)) from = prefixEnd(layout.prefix(segment));
-    else from = last && Buffer.concat([last, FROM_KEY]);
+  const read = async (some: readonly Range[], limit: number): Promise<(RangeResponse | undefined)[]> => {
+    const txn = kv.txn().do(...some.map(([from, end]) => op.range(from, end, { keysOnly: true, limit })));
+    const { responses } = await send((options) => txn.commit(options));
+    return responses.map(({ responseRange }) => responseRange);
+  };
+  const firstPages = await read(ranges, FIRST_PAGE_KEYS);
+  for (const [i, [, end]] of ranges.entries()) {
+    for (let page = firstPages[i]; page !== undefined;) {
+      yield page.kvs.flatMap((one) => parse(groupBytes, one) ?? []);
+      const last = page.more ? page.kvs.at(-1)?.key : undefined;
+      [page] = last === undefined ? [] : await read([[Buffer.concat([last, FROM_KEY]), end]], PAGE_KEYS);
+    }
   }
 }
 
+/** Each of the `prefixes` must lie within a cell. */
+export function oldKeysUnder(access: GroupAccess, prefixes: readonly string[], send: Send): AsyncGenerator<OldKey[]> {
+  const ranges = prefixes.map((prefix): Range => [Buffer.from(prefix), prefixEnd(prefix)]);
+  return oldKeysIn(access, ranges, send);
+}
+
+/** It reads only the 66 gaps around the group's own keys and the lanes, so its cost does not depend on the new keys. */
+export function oldKeysOfGroup(access: GroupAccess, send: Send): AsyncGenerator<OldKey[]> {
+  const { layout } = access;
+  const gaps: Range[] = [];
+  let from: Uint8Array = Buffer.from(`${layout.name}/`);
+  for (const segment of [GROUP_SEGMENT, ...LANES]) {
+    gaps.push([from, Buffer.from(layout.prefix(segment))]);
+    from = prefixEnd(layout.prefix(segment));
+  }
+  return oldKeysIn(access, [...gaps, [from, prefixEnd(`${layout.name}/`)]], send);
+}
+
 export async function hasOldKeys(access: GroupAccess, send: Send): Promise<boolean> {
-  for await (const page of oldKeysUnder(access, `${access.layout.name}/`, send)) if (page.length > 0) return true;
+  for await (const page of oldKeysOfGroup(access, send)) if (page.length > 0) return true;
   return false;
 }

@@ -93,6 +93,9 @@ function framesOf(thrown: unknown): string | undefined {
   return end > start ? stack.slice(start, end) : undefined;
 }
 
+/** Each result of `encodeError` begins with this text, so a comparison in the store can recognise it. */
+export const START_OF_FAILURE = '{"error":';
+
 export function encodeError(thrown: unknown, withdrawn?: true): Uint8Array {
   const { name, code } = Object(thrown) as { name?: unknown; code?: unknown };
   const error = {
