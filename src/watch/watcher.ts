@@ -5,6 +5,7 @@ import { InvariantViolation, invariant } from '../errors.js';
 import { intervalOf, type KeySpan } from '../mvcc/format/key-range.js';
 import type { WatchedInterval } from '../mvcc/read/watched-history.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
+import { NameMap } from '../name-map.js';
 import { RangeTree } from '../range-tree.js';
 import type { FeedSource } from './feed-source.js';
 import type { SharedEvents } from './response.js';
@@ -197,7 +198,7 @@ export class Watcher {
 
 /** Indexes watchers by key: single keys in a hash map, ranges in a tree. */
 export class WatcherIndex {
-  readonly #byKey = new Map<string, Set<Watcher>>();
+  readonly #byKey = new NameMap<Set<Watcher>>();
   readonly #ranges = new RangeTree<Watcher>();
   readonly #all = new Set<Watcher>();
 

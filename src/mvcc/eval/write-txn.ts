@@ -22,6 +22,7 @@ import { fromName, toName } from '../../bytes.js';
 import { firstIndex } from '../../collections.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { NameMap } from '../../name-map.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import {
   addInterval,
@@ -84,6 +85,8 @@ export interface AnnouncedChange extends KeyChange {
 }
 
 const TO_LAST = Buffer.of(0);
+/** A larger version is not kept from its comparison until its change. */
+const KEPT_VALUE_BYTES_MAX = 1_024;
 
 const boundsOf = (key: Uint8Array, end: Uint8Array): Interval => ({
   start: toName(key),
@@ -115,6 +118,8 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   /** The most recently read key, and its version before the transaction. Most keys are read more than once. */
   #lastReadName: string | undefined;
   #lastRead: Current | null = null;
+  /** The versions of the single keys that a request with several comparisons has compared. It usually replaces them. */
+  #compared: NameMap<Current | null> | undefined;
   /** Undefined if this replica does not need the response, so that nothing is read for it. */
   reads: ResponseReads | undefined;
   /**
@@ -176,7 +181,8 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
 
   #before(name: string, isReplaced: boolean): Current | null {
     if (this.#lastReadName !== name) {
-      this.#lastRead = this.#base.current(name, isReplaced);
+      const compared = this.#compared?.get(name);
+      this.#lastRead = compared === undefined ? this.#base.current(name, isReplaced) : compared;
       this.#lastReadName = name;
     }
     return this.#lastRead;
@@ -250,9 +256,21 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   }
 
   *compared(c: Compare): Evaluation<KeyValue[]> {
+    if (isSingle(c.rangeEnd)) return this.#comparedKey(toName(c.key));
     const kvs: KeyValue[] = [];
     yield* this.visit(c, 0, Number.POSITIVE_INFINITY, (kv) => keepIfDeciding(c, kv, kvs));
     return kvs;
+  }
+
+  #comparedKey(name: string): KeyValue[] {
+    const isFirst = this.#lastReadName === undefined;
+    const kv = this.get(name);
+    const isKept = !isFirst && this.#lastReadName === name && (kv?.value.length ?? 0) <= KEPT_VALUE_BYTES_MAX;
+    if (isKept && this.#lastRead?.separateBytes === undefined) {
+      this.#compared ??= new NameMap();
+      this.#compared.set(name, this.#lastRead);
+    }
+    return kv === undefined ? [] : [kv];
   }
 
   *range(r: RangeRequest): Evaluation<RangeResponse> {

@@ -5,6 +5,7 @@
 // writes to a set of keys that the cache can hold evict nothing. When the cache is full, the oldest chunk is dropped.
 
 import { fromName } from '../../bytes.js';
+import { hashOfName } from '../../name-map.js';
 import type { SpareMemory } from '../../storage/spare-memory.js';
 import { type Current, currentBytes, decodeCurrent, writeCurrent } from '../format/state-records.js';
 
@@ -36,14 +37,6 @@ const NOWHERE = 0;
 /** Approximate cache size needed to hold `keyCount` keys whose names and values total `liveBytes`. */
 export const cachedBytes = ({ keyCount, liveBytes }: { keyCount: number; liveBytes: number }): number =>
   liveBytes + keyCount * ENTRY_OVERHEAD_BYTES;
-
-/** FNV-1a, with a final mix so that the low bits depend on all characters. */
-function hashOf(name: string): number {
-  let hash = 0x811c9dc5 | 0;
-  for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193);
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
-  return hash ^ (hash >>> 13);
-}
 
 function hasName(chunk: Buffer, at: number, name: string): boolean {
   if (chunk.readUInt32LE(at) !== name.length) return false;
@@ -95,7 +88,7 @@ export class CurrentCache {
 
   /** Returns undefined on a miss. `isLast` means that the version is about to be replaced, so it need not be kept. */
   get(name: string, isLast = false): Current | null | undefined {
-    const slot = this.#find(name, hashOf(name));
+    const slot = this.#find(name, hashOfName(name));
     if (slot < 0) return undefined;
     const location = this.#locations[slot] as number;
     const current = this.#read(name, this.#chunkAt(location), location % this.#chunkBytes);
@@ -105,12 +98,12 @@ export class CurrentCache {
 
   /** Whether `get` would find the key. Cheaper than `get`, which copies and decodes the version. */
   has(name: string): boolean {
-    return this.#find(name, hashOf(name)) >= 0;
+    return this.#find(name, hashOfName(name)) >= 0;
   }
 
   /** Stores a copy of `current`. */
   set(name: string, current: Current | null): void {
-    const hash = hashOf(name);
+    const hash = hashOfName(name);
     const recordBytes = current === null ? ABSENT : currentBytes(current);
     const slot = this.#find(name, hash);
     let location = slot < 0 ? NOWHERE : (this.#locations[slot] as number);
@@ -126,7 +119,7 @@ export class CurrentCache {
   }
 
   delete(name: string): void {
-    const slot = this.#find(name, hashOf(name));
+    const slot = this.#find(name, hashOfName(name));
     if (slot >= 0) this.#locations[slot] = NOWHERE;
   }
 

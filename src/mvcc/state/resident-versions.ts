@@ -4,6 +4,7 @@
 // cache. A flush stores what it writes, and a reader goes through `fill`, which drops whatever may be outdated. So a
 // reader may wait for the disk while commands, sweeps and flushes go on.
 
+import { NameMap } from '../../name-map.js';
 import type { Current } from '../format/state-records.js';
 import type { CurrentCache } from './cache.js';
 
@@ -20,9 +21,9 @@ export interface Changed {
 export class ResidentVersions {
   readonly #cache: CurrentCache;
   /** Invariant: every change missing from the disk is in `#unwritten` or `#beingWritten`. */
-  #unwritten = new Map<string, Changed>();
+  #unwritten = new NameMap<Changed>();
   /** The changes in the flush that is in flight. They are older than `#unwritten`. */
-  #beingWritten: ReadonlyMap<string, Changed> | undefined;
+  #beingWritten: NameMap<Changed> | undefined;
   #epoch = 0;
   /** Bytes of keys and values that were put since the last flush started, including overwritten ones. */
   unwrittenBytes = 0;
@@ -81,7 +82,7 @@ export class ResidentVersions {
       if (name >= from && name < to) changes.push([name, current]);
     });
     this.#beingWritten?.forEach(({ current }, name) => {
-      if (name >= from && name < to && !newest.has(name)) changes.push([name, current]);
+      if (name >= from && name < to && newest.get(name) === undefined) changes.push([name, current]);
     });
     return changes;
   }
@@ -89,7 +90,7 @@ export class ResidentVersions {
   /** Yields the changes for a flush, which starts with the first of them. Each is cached or evicted. */
   *flush(isCached: (current: Current | null) => boolean): Generator<readonly [string, Changed]> {
     this.#beingWritten = this.#unwritten;
-    this.#unwritten = new Map();
+    this.#unwritten = new NameMap();
     this.unwrittenBytes = 0;
     for (const entry of this.#beingWritten) {
       const [name, { current }] = entry;
@@ -106,7 +107,7 @@ export class ResidentVersions {
   }
 
   clear(): void {
-    this.#unwritten = new Map();
+    this.#unwritten = new NameMap();
     this.unwrittenBytes = 0;
     this.#cache.clear();
     this.flushed();

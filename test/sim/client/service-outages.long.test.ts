@@ -140,3 +140,24 @@ regionsTest('a lane in a lost partition delays only its cells', LOSABLE, async (
   expect(await scene.wait(log.at('a').texts())).toEqual(['timer']);
   await scene.wait(worker.close());
 });
+
+it('reports a send that has taken effect without a response, although its cell is unloaded meanwhile', () =>
+  inScene(async (scene) => {
+    const client = scene.cluster.client('worker');
+    let isBegun = false;
+    const during = (): void => {
+      if (!isBegun) scene.cluster.network.stall('n1', 'worker', 15_000);
+      isBegun = true;
+    };
+    const reported: string[] = [];
+    await using _worker = await logOf(client, during).serve({
+      ...QUIET,
+      memoryBytes: 1,
+      session: () => client.lease.session(60),
+      onCall: ({ method }) => void reported.push(method),
+    });
+    const log = logOf(scene.client);
+    await log.send('a').note('once');
+    await scene.sleep(30_000);
+    expect([await log.at('a').texts(), new Set(reported)]).toEqual([['once'], new Set(['note'])]);
+  }));

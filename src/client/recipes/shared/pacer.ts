@@ -8,7 +8,9 @@ import type { ClientEnvironment } from '../../base/environment.js';
 
 /** A load has ended when nothing has arrived for this long. */
 const IDLE_MS = 200;
-/** The time without waits before a trial, at level 0 and above. */
+/** After a pause of this length, earlier successes no longer count. A shorter one may be a stall of the process. */
+const FORGET_MS = 1_000;
+/** The time between two trials at level 0. */
 const MEASURE_MS = 200;
 /** A measurement then begins again, because the load may have changed. */
 const MEASURE_MS_MAX = 1_000;
@@ -18,12 +20,25 @@ const LEVEL_MIN = -5;
 const LEVEL_MAX = 3;
 /** A wait that collects fewer items is useless. Two callers that take turns never bring that many. */
 const COLLECTED_MIN = 2;
-const USELESS_WAITS_MAX = 4;
-/** A trial fails if its arrivals fall short of the expected ones by this share, and by this many standard deviations. */
-const SHORTFALL_SHARE = 0.03;
-const SHORTFALL_DEVIATIONS = 2;
-/** A long trial checks its rate hundreds of times, and would otherwise fail by chance. */
-const SHORTFALL_DEVIATIONS_PROVEN = 4;
+
+interface TrialRules {
+  /** The measurement before a trial lasts at least this long. */
+  readonly measureMs: number;
+  /** A trial fails after so many in a row. */
+  readonly uselessWaitsMax: number;
+  /** It also fails if its arrivals fall short of the expected ones by this share, and by this many standard deviations. */
+  readonly shortfallShare: number;
+  readonly shortfallDeviations: number;
+}
+
+const UNPROVEN: TrialRules = {
+  measureMs: MEASURE_MS,
+  uselessWaitsMax: 4,
+  shortfallShare: 0.03,
+  shortfallDeviations: 2,
+};
+/** The stalls of a busy process distort the counts, and to stop waiting would then overload it. */
+const PROVEN: TrialRules = { measureMs: 600, uselessWaitsMax: 16, shortfallShare: 0.2, shortfallDeviations: 4 };
 
 interface Trial {
   readonly endMs: number;
@@ -51,6 +66,10 @@ export class Pacer {
     this.#environment = environment;
   }
 
+  get #rules(): TrialRules {
+    return this.#level > 0 ? PROVEN : UNPROVEN;
+  }
+
   get isOnTrial(): boolean {
     return this.#trial !== undefined;
   }
@@ -64,10 +83,8 @@ export class Pacer {
   arrive(count: number, isOverlapping: boolean): void {
     const nowMs = this.#environment.nowMs();
     const hasIdled = nowMs - this.#arrivedMs > IDLE_MS;
-    if (hasIdled) {
-      this.#isConcurrent = false;
-      this.#level = Math.min(0, this.#level);
-    }
+    if (hasIdled) this.#isConcurrent = false;
+    if (nowMs - this.#arrivedMs > FORGET_MS) this.#level = Math.min(0, this.#level);
     if (hasIdled || (this.#trial === undefined && nowMs - this.#sinceMs > MEASURE_MS_MAX))
       this.#begin(undefined, nowMs);
     this.#arrivedMs = nowMs;
@@ -85,7 +102,7 @@ export class Pacer {
     if (!this.#isConcurrent) return false;
     if (this.#trial !== undefined) return true;
     const measuredMs = nowMs - this.#sinceMs;
-    if (measuredMs < MEASURE_MS || nowMs < this.#nextTrialMs) return false;
+    if (measuredMs < this.#rules.measureMs || nowMs < this.#nextTrialMs) return false;
     const endMs = nowMs + TRIAL_MS * 2 ** Math.max(0, this.#level);
     this.#begin({ endMs, measuredCount: this.#count, measuredMs, uselessWaits: 0 }, nowMs);
     return true;
@@ -98,7 +115,7 @@ export class Pacer {
     if (trial === undefined) return;
     const nowMs = this.#environment.nowMs();
     trial.uselessWaits = this.#isConcurrent ? 0 : trial.uselessWaits + 1;
-    if (trial.uselessWaits < USELESS_WAITS_MAX && !this.#hasSlowed(trial, nowMs)) return;
+    if (trial.uselessWaits < this.#rules.uselessWaitsMax && !this.#hasSlowed(trial, nowMs)) return;
     this.#level = Math.max(LEVEL_MIN, this.#level - 2);
     this.#nextTrialMs = nowMs + MEASURE_MS * 2 ** Math.max(0, -this.#level);
     this.#isConcurrent = false;
@@ -110,8 +127,8 @@ export class Pacer {
     const expected = measuredCount * ratio;
     // Both counts are taken to be those of random arrivals, whose variance equals their mean.
     const deviation = Math.sqrt(expected * (1 + ratio));
-    const deviations = this.#level > 0 ? SHORTFALL_DEVIATIONS_PROVEN : SHORTFALL_DEVIATIONS;
-    return expected - this.#count > SHORTFALL_SHARE * expected + deviations * deviation;
+    const { shortfallShare, shortfallDeviations } = this.#rules;
+    return expected - this.#count > shortfallShare * expected + shortfallDeviations * deviation;
   }
 
   #begin(trial: Trial | undefined, nowMs: number): void {

@@ -1,9 +1,8 @@
 import { expect, it } from 'vitest';
-import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { Rests, SPEEDS } from './rests.js';
 
 const MiB = 2 ** 20;
-const BLOCK = [{ kv: { key: Buffer.alloc(100), value: Buffer.alloc(8_092) } as KeyValue }];
+const BLOCK = [{ kv: { key: Buffer.alloc(100), value: Buffer.alloc(8_092) } }];
 
 /** Reads `bytes` in blocks of a millisecond each, while clients write every `everyMs`. Resolves to the time that this takes. */
 async function durationMs(bytes: number, writtenPerMs: number, everyMs = 1): Promise<number> {

@@ -30,7 +30,7 @@ export class Rests {
   }
 
   /** Notes that the work has read `changes`. Returns undefined if it may go on at once. */
-  after(changes: readonly { readonly kv: KeyValue }[]): Promise<void> | undefined {
+  after(changes: readonly { readonly kv: Pick<KeyValue, 'key' | 'value'> }[]): Promise<void> | undefined {
     for (const { kv } of changes) this.#creditBytes -= kv.key.length + kv.value.length;
     if (this.#creditBytes >= 0) return undefined;
     const added = this.#list.addedBytes - this.#addedBytes;

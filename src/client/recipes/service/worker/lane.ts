@@ -139,6 +139,13 @@ export class Lane implements LaneAccess {
     return cell !== '' && (cell === segment || nameOfText(cell) === segment) ? cell : undefined;
   }
 
+  /** A commit changes several keys of a cell in a row. */
+  #knownAt(name: string, start: number): Cell | undefined {
+    const cell = this.#nameAt(name, start);
+    const latest = this.#changed.at(-1);
+    return latest?.backlog.keys.cell === cell ? latest : this.#cells.get(cell ?? '');
+  }
+
   #cellAt(name: string, start: number): Cell | undefined {
     const cell = this.#nameAt(name, start);
     if (cell === undefined) return undefined;
@@ -150,7 +157,7 @@ export class Lane implements LaneAccess {
     const { calls, sends, cells, due } = this.#names;
     const prefix = hasPrefix(name, cells) ? cells : hasPrefix(name, sends) ? sends : calls;
     if (prefix === calls && !hasPrefix(name, calls)) return void (hasPrefix(name, due) && this.#wakeUps.apply(change));
-    let cell = this.#cells.get(this.#nameAt(name, prefix.length) ?? '');
+    let cell = this.#knownAt(name, prefix.length);
     if (cell === undefined && entry !== undefined && prefix !== cells) {
       const isCrowded = this.places.isCrowded || this.#changed.length >= CHANGED_CELLS_MAX;
       if (prefix === sends && isCrowded) return this.inContext(() => this.#search.request());
