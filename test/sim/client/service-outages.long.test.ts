@@ -2,7 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { PLACES_MAX } from '../../../src/client/recipes/service/worker/places.js';
-import { otherTask } from '../../support/client-spies.js';
+import { Code, clientErrors } from '../../../src/errors.js';
+import { intercept, otherTask } from '../../support/client-spies.js';
 import { LOSABLE, placeInEu } from '../../support/harness/lost-region.js';
 import { regionsTest, VIENNA } from '../../support/harness/regions-test.js';
 import { cellKeys, cellOutsideLanesOf, cellsInLaneOf } from '../../support/service-keys.js';
@@ -144,11 +145,15 @@ regionsTest('a lane in a lost partition delays only its cells', LOSABLE, async (
 it('reports a send that has taken effect without a response, although its cell is unloaded meanwhile', () =>
   inScene(async (scene) => {
     const client = scene.cluster.client('worker');
-    let isBegun = false;
-    const during = (): void => {
-      if (!isBegun) scene.cluster.network.stall('n1', 'worker', 15_000);
-      isBegun = true;
-    };
+    let runs = 0;
+    let isLost = false;
+    intercept((_, send) => {
+      if (runs === 0 || isLost) return send();
+      isLost = true;
+      void scene.sleep(1).then(send);
+      return Promise.reject(clientErrors.requestAborted(Code.deadlineExceeded, 'no response', true));
+    });
+    const during = (): void => void runs++;
     const reported: string[] = [];
     await using _worker = await logOf(client, during).serve({
       ...QUIET,
@@ -158,6 +163,6 @@ it('reports a send that has taken effect without a response, although its cell i
     });
     const log = logOf(scene.client);
     await log.send('a').note('once');
-    await scene.sleep(30_000);
-    expect([await log.at('a').texts(), new Set(reported)]).toEqual([['once'], new Set(['note'])]);
+    await scene.sleep(3_000);
+    expect([await log.at('a').texts(), runs, reported]).toEqual([['once'], 1, ['note']]);
   }));

@@ -144,7 +144,10 @@ function* checkGroup(name: string, group: InspectedGroup): Generator<RecipeFindi
       summary: `A worker of the ownership group ${name} has ${imbalance.toFixed(1)} times its share of the load.`,
       cause:
         "One resource exceeds a worker's share, the other workers are at their caps, or resources are still moving.",
-      action: 'If it lasts, run kvctl ownership owners. Divide the largest resource, or raise the caps.',
+      action:
+        group.service === undefined
+          ? 'If it lasts, run kvctl ownership owners. Divide the largest resource, or raise the caps.'
+          : 'If it lasts, count the calls of each cell in onCall. Divide the busiest cell, or raise the caps.',
     };
   if (group.service !== undefined) yield* checkService(name, group.service);
 }
