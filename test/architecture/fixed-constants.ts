@@ -111,6 +111,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'membership/automatic/candidate.ts FIRST_FRAME_TIMEOUT_MS',
   ],
   [POLICY]: [
+    'mvcc/history/segments/rests.ts FIRST_BYTES',
     'replica-balancer.ts IDLE_HEDGE_MS',
     'multiraft/leadership/leader-balancer.ts',
     'multiraft/leadership/ranking.ts WARM_MISSING_ENTRIES_MAX',
@@ -120,6 +121,8 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'placement/splits/key-sample.ts HISTORY_READS_MAX VALUE_BYTES_MAX',
   ],
   [NO_BRANCH]: [
+    'mvcc/history/segments/rests.ts BYTES_PER_REST',
+    'mvcc/state/write-behind.ts REST_MS',
     'backup/changes/member-source.ts IDLE_MS',
     'divergence/hasher.ts BURST_MS',
     'kv/compaction.ts FOLLOW_MS',
@@ -163,6 +166,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'multiraft/transport/wire.ts SHARED_PART_MIN',
     'disk/encryption/sealer.ts DERIVED_MAX',
     'disk/wal/file-log.ts FIRST_BUFFER_BYTES KEPT_BUFFER_BYTES',
+    'mvcc/eval/write-txn.ts KEPT_VALUE_BYTES_MAX',
     'placement/replicas/ring.ts RECENT_MAX',
     'storage/scratch.ts',
   ],

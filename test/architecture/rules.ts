@@ -40,6 +40,7 @@ export const COMMON = [
   'checksum',
   'collections',
   'deadline-heap',
+  'name-map',
   'passing-map',
   'range-tree',
   'replica-balancer',

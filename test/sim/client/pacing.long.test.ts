@@ -162,6 +162,17 @@ describe.each(SEEDS)('with seed %i', (seed) => {
     expect(Math.min(...spans)).toBeGreaterThan(350);
   });
 
+  it('stops waiting for short bursts of callers that follow a steady load', async () => {
+    const scene = new Scene(seed);
+    await scene.openLoop(1_000, 14_000);
+    for (let burst = 0; burst < 8; burst++) {
+      await scene.world.advance(250);
+      scene.clear();
+      await scene.closedLoop(8, 1, 150);
+    }
+    expect(countDelayed(scene)).toBe(0);
+  });
+
   it('follows a load that changes its kind', async () => {
     const [scene, unpaced] = [new Scene(seed), new Scene(seed, 2, RULES_UNPACED)];
     await scene.openLoop(2_500, 2_000);

@@ -8,8 +8,6 @@ import type { ClientEnvironment } from '../../base/environment.js';
 
 /** A load has ended when nothing has arrived for this long. */
 const IDLE_MS = 200;
-/** After a pause of this length, earlier successes no longer count. A shorter one may be a stall of the process. */
-const FORGET_MS = 1_000;
 /** The time between two trials at level 0. */
 const MEASURE_MS = 200;
 /** A measurement then begins again, because the load may have changed. */
@@ -84,7 +82,9 @@ export class Pacer {
     const nowMs = this.#environment.nowMs();
     const hasIdled = nowMs - this.#arrivedMs > IDLE_MS;
     if (hasIdled) this.#isConcurrent = false;
-    if (nowMs - this.#arrivedMs > FORGET_MS) this.#level = Math.min(0, this.#level);
+    // A short pause may be only a stall of the process.
+    if (hasIdled && this.#level > 0)
+      this.#level = Math.max(0, this.#level - Math.floor((nowMs - this.#arrivedMs) / IDLE_MS));
     if (hasIdled || (this.#trial === undefined && nowMs - this.#sinceMs > MEASURE_MS_MAX))
       this.#begin(undefined, nowMs);
     this.#arrivedMs = nowMs;

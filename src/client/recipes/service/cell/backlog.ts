@@ -115,7 +115,7 @@ export class Backlog {
   }
 
   get #unloadable(): Call[] {
-    return [...this.sends.window.values(), ...(this.contents?.schedule.dueCalls ?? [])];
+    return [...this.sends.window.values(), ...(this.contents?.schedule.calls ?? [])];
   }
 
   get hasEnded(): boolean {

@@ -62,6 +62,7 @@ export class CellCommits {
   readonly #backlog: Backlog;
   readonly #environment: ClientEnvironment;
   #pace: Pace = FULL_PACE;
+  #isContended = false;
 
   constructor(lane: LaneAccess, backlog: Backlog, { attempts }: Contents) {
     this.crashes = new CrashGuard(lane, backlog.keys, attempts);
@@ -111,7 +112,7 @@ export class CellCommits {
     const beganMs = this.#environment.nowMs();
     const batch = new Batch(this.#lane, backlog, contents, {
       callsMax: this.#pace.callsMax,
-      isContended: this.#pace.conflicts > 0,
+      isContended: this.#isContended,
       stalledMs: backlog.stalls.requestTimeoutMs(beganMs),
     });
     backlog.changed = [];
@@ -154,6 +155,7 @@ export class CellCommits {
   async #react({ batch, calls, outcome, error }: Commit): Promise<Progress> {
     const { action, pace, charge } = nextStep(this.#pace, outcome, calls.length);
     this.#pace = pace;
+    this.#isContended = false;
     if (action === 'answer') return await this.#answerAll(batch);
     for (const call of calls) call.leaveCommit();
     for (const name of batch.wakeUp?.ended ?? []) this.#backlog.wakeUps.add(name);
@@ -163,8 +165,11 @@ export class CellCommits {
       const pauseMs = backoffMs(this.#environment, pace.conflicts - 2, 1, CONFLICT_PAUSE_MS_MAX);
       await pause(this.#environment, pauseMs, this.#lane.watch.signal);
     }
-    if (action === 'catchUp' || action === 'pauseAndCatchUp') isToBlame = await this.#catchUp(batch);
-    else if (action === 'passOnRefusal') await this.#passOnRefusal(first as Call, error);
+    if (action === 'catchUp' || action === 'pauseAndCatchUp') {
+      isToBlame = await this.#catchUp(batch);
+      // A call that was withdrawn is a sign of an overload, not of a rival.
+      this.#isContended = calls.every((call) => this.#backlog.has(call));
+    } else if (action === 'passOnRefusal') await this.#passOnRefusal(first as Call, error);
     else if (action === 'setAside') this.#setAside(first as Call, SET_ASIDE_MS);
     if (action === 'setAside' || action === 'backOff' || action === 'stall') {
       this.#lane.serving.report(error);

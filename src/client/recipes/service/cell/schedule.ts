@@ -74,6 +74,12 @@ export class Schedule {
     return this.#due.values().flatMap(({ call }) => (call === undefined ? [] : [call]));
   }
 
+  /** Like `dueCalls`, with those that are set aside. */
+  get calls(): IteratorObject<Call, undefined> {
+    const all = this.#setAside > 0 ? this.#all.values() : this.#due.values();
+    return all.flatMap(({ call }) => (call === undefined ? [] : [call]));
+  }
+
   isDue(wallMs: number): boolean {
     return this.#due.size > 0 || (this.nextMs ?? Number.POSITIVE_INFINITY) <= wallMs;
   }

@@ -1,7 +1,6 @@
 // The first argument of a method: the collections of its cell, and its ways to other cells.
 
-import { check, nonEmptyText } from '../../../base/arguments.js';
-import { nameOfText } from '../../../base/bytes.js';
+import { check } from '../../../base/arguments.js';
 import { AttemptCollection } from '../../../collection/attempt.js';
 import { Codec, type Schema } from '../../../collection/codec.js';
 import { asLibraryRead } from '../../../connection/direct-reads.js';
@@ -13,7 +12,6 @@ import type { Memory } from '../reads/memory.js';
 import { CellView } from '../reads/view.js';
 import { type CellKeys, keysOf } from '../stored/keys.js';
 import type { Serving } from '../worker/serving.js';
-import { assumeJson } from './cached-reads.js';
 import { type Misplaced, NONE_MISPLACED, refusing } from './misplaced.js';
 import { Outgoing } from './outgoing.js';
 import type { Run, RunningCell } from './run.js';
@@ -87,23 +85,6 @@ function keysFrom({ lane, memory }: RunningCell, cell: string): CellKeys {
   return cell === memory.keys.cell ? memory.keys : keysOf(lane.serving.layout, cell);
 }
 
-/** A first run reads a value from memory if the worker has it. That may be outdated, which the commit then notices. */
-function otherValues({ lane }: RunningCell, run: Run, keys: CellKeys, codec: Codec<unknown>): CellValues<unknown> {
-  const values = new AttemptCollection(run.tx, lane.serving.connection, codec);
-  return {
-    get: (id) => {
-      const memory = run.call.runs === 1 && nonEmptyText.accepts(id) ? lane.serving.loaded(keys) : undefined;
-      if (memory !== undefined) {
-        const name = nameOfText(codec.keyOf(id));
-        assumeJson(internalsOf(run.tx), name, memory.table(nameOfText(codec.prefix)).get(name));
-      }
-      return values.get(id);
-    },
-    put: (id, value, options) => values.put(id, value, options),
-    delete: (id) => values.delete(id),
-  };
-}
-
 function inCell(own: RunningCell, run: Run, cell: string): object {
   const { serving } = own.lane;
   const { tx } = run;
@@ -112,7 +93,7 @@ function inCell(own: RunningCell, run: Run, cell: string): object {
     const ofState = (codec: Codec<unknown>): object => valuesOf(tx, new CellCollection(tx, own.memory, codec, run.use));
     return collectionsOf(serving, tx, keys, own.misplaced, ofState);
   }
-  const ofState = (codec: Codec<unknown>): object => otherValues(own, run, keys, codec);
+  const ofState = (codec: Codec<unknown>): object => new AttemptCollection(tx, serving.connection, codec);
   const all = collectionsOf(serving, tx, keys, NONE_MISPLACED, ofState);
   for (const [name, values] of Object.entries(all))
     all[name] = checkedValues(tx, values as CellValues<unknown>, async () => {

@@ -9,6 +9,8 @@ export const PLACES_MAX = 64;
 export const PLACES_MIN = 4;
 /** The size of a cell is known only after its load. So a series of loads begins with so many at a time, and each allows one more. */
 const LOADS_MIN = 2;
+/** More cells wait only if they have calls, and to pass all of them each time would take quadratic time. */
+const PASSED_MAX = 4 * PLACES_MAX;
 /** While so many cells back off, the lane takes up no further ones, which would only fail in the same way. */
 export const FAILING_CELLS_MAX = 4 * PLACES_MAX;
 /** A method or a commit that takes longer no longer keeps other cells of its lane waiting for a place. */
@@ -115,13 +117,16 @@ export class Places {
   }
 
   #admit(): void {
+    if (this.#waiting.size === 0 || !this.#hasFree) return;
+    let passed = 0;
     for (const [admit, entrant] of this.#waiting) {
-      if (!this.#hasFree) return;
       // A loaded cell passes those that wait only for other loads.
       const admission = this.#take(entrant);
+      if (admission === undefined && ++passed === PASSED_MAX) return;
       if (admission === undefined) continue;
       this.#waiting.delete(admit);
       admit(admission);
+      if (!this.#hasFree) return;
     }
   }
 

@@ -84,7 +84,6 @@ function servingOf(
     reporter: new CallReporter(() => waitingIn(lanes)),
     timeoutMs,
     recent: (keys) => recentState(group, lanes.get(keys.lane.lane), keys),
-    loaded: ({ lane, cell }) => lanes.get(lane.lane)?.cells.get(cell)?.backlog.contents?.memory,
     nextOrder: () => order++,
     report,
     reportBug: bugReporter(onError && report),

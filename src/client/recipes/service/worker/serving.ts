@@ -30,8 +30,6 @@ export interface Serving extends GroupAccess, Definition {
   readonly timeoutMs: number;
   /** A state that any cell of the group has had. It may keep changing. */
   readonly recent: (keys: CellKeys) => Memory | Promise<Memory>;
-  /** The state of a cell that this worker has in memory. */
-  readonly loaded: (keys: CellKeys) => Memory | undefined;
   /** Returns a larger number each time, which orders the sends and timers that methods make. */
   readonly nextOrder: () => number;
   readonly report: (error: unknown) => void;
