@@ -46,6 +46,8 @@ async function addBallast(scene: Scene, quota: Quota, reserve: SpaceReserve): Pr
 
 /** Leaves no space for ordinary writes, whatever the workers free. */
 export async function exhaust(scene: Scene, quota: Quota): Promise<void> {
+  // Each start of a service's worker leaves the history of 64 lanes, and no reserve helps against a limit so far below the usage.
+  if (quota === 'historyBytes') await scene.observer.kv.compact((await scene.observer.kv.put('mark', '')).revision);
   await addBallast(scene, quota, SpaceReserve.NO_RESERVE);
   if (quota !== 'store') {
     const limit = { name: 'tenant', prefix: Buffer.from(scene.namespace + TENANT), [quota]: 1 };

@@ -96,7 +96,8 @@ function planOf(seed: number): Plan {
     hasUsers: random.float() < 0.3,
     hasLargeCalls: random.float() < 0.12,
     memoryBytes: [1, 1, 4_000][random.below(8)],
-    backlogRound: random.below(10),
+    // A backlog of large sends would fill the small store before its episode.
+    backlogRound: random.below(10) + (episode === 'fullStore' ? EPISODES.fullStore.rounds : 0),
     migrates: random.float() < 0.2,
     lanes: random.float() < 0.9 ? FEW_LANES : LANE_COUNT,
   };
