@@ -23,11 +23,13 @@ export async function changePassword(scene: Scene): Promise<void> {
     );
   const inCluster = (): Promise<void> => scene.until(change);
   const isClusterFirst = scene.chance(0.5);
+  scene.passwordChangedMs = Number.POSITIVE_INFINITY;
   if (isClusterFirst) await inCluster();
   else scene.credentials = next;
   await scene.sleep(scene.random.float() * scene.pick([10, 300, 3_000]));
   if (isClusterFirst) scene.credentials = next;
   else await inCluster();
+  scene.passwordChangedMs = scene.nowMs;
 }
 
 /** Injects one fault, and resolves when it has ended. */

@@ -31,6 +31,8 @@ export class Scene {
   operations = 0;
   /** What a client gets from its source of credentials. It may be ahead of the cluster, or behind. */
   credentials: Credentials = APPLICATION;
+  /** Until then, those have differed from the cluster's. */
+  passwordChangedMs = Number.NEGATIVE_INFINITY;
   /** The part of the run that is in progress, and when it last advanced. */
   progress = { phase: 'setup', atMs: 0 };
   /** The highest revision whose compaction has been requested. */

@@ -9,6 +9,7 @@ import {
   RpcError,
 } from '../../../../src/client/index.js';
 import { isOutOfSpace } from '../../../../src/client/recipes/shared/full-store.js';
+import { errors } from '../../../../src/errors.js';
 import { sleep } from '../../../../src/runtime/sleep.js';
 import type { SimNode } from '../../../runtime/sim-node.js';
 import { simEnvironment } from '../../../sim/environment.js';
@@ -60,10 +61,12 @@ export class Process {
   readonly #scene: Scene;
   readonly #records: Records;
   readonly #client: Client;
+  readonly #startedMs: number;
 
   constructor(scene: Scene, records: Records) {
     this.#scene = scene;
     this.#records = records;
+    this.#startedMs = scene.nowMs;
     this.name = `p${scene.nextId()}`;
     this.machine = scene.cluster.machine(this.name);
     this.ended = new Promise((resolve) => (this.#onEnd = () => resolve(undefined)));
@@ -242,6 +245,8 @@ export class Process {
     const { hasFaults } = this.#scene;
     if (error instanceof MethodError && error.code === CRASHES_OWNER) return hasFaults;
     if (!(error instanceof RpcError)) return run !== undefined;
+    // A client that has never logged in does not wait for other credentials.
+    if (errors.authFailed.is(error)) return this.#startedMs <= this.#scene.passwordChangedMs;
     if (error.code === Code.resourceExhausted) return this.#records.mayBeFull;
     if (error.code === Code.notFound || error.code === Code.invalidArgument)
       return this.#records.calls.values().some((other) => other.task.kind === 'refused' && hasSameId(other, call));

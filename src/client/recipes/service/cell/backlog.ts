@@ -103,9 +103,9 @@ export class Backlog {
     if (call !== undefined) this.#ended.push({ call, atMs: this.#environment.nowMs(), isAbandoned });
   }
 
-  /** Ends the calls whose commit has succeeded, but whose events the watch will no longer deliver. */
+  /** Ends the calls whose commit has or may have succeeded, but whose events the watch will no longer deliver. */
   endAnswered(): void {
-    for (const call of this.calls.all) if (call.answer !== undefined) this.removeCall(call);
+    for (const call of this.calls.all) if (call.answer !== undefined || call.isInDoubt) this.removeCall(call);
     for (const call of this.#unloadable) if (call.answer !== undefined) this.#end(call);
   }
 

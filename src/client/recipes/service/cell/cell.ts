@@ -68,7 +68,7 @@ export class Cell implements Resident {
   }
 
   unload(): void {
-    if (!this.#lane.watch.signal.aborted) this.backlog.endDoubted();
+    this.backlog.endDoubted();
     this.backlog.unload();
     this.#finishEnded();
     this.#account();
@@ -249,9 +249,9 @@ export class Cell implements Resident {
     const { backlog } = this;
     await this.#work;
     this.#alarm?.cancel();
-    backlog.endAnswered();
     for (const { source } of backlog.calls.all)
       if (source.kind === 'direct') source.reject(serviceErrors.notOwner(backlog.keys.cell));
+    backlog.endAnswered();
     this.#finishEnded();
     this.#lane.serving.budget.keep(this);
     this.unload();
