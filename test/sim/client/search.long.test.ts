@@ -44,6 +44,10 @@ it.each(seeds(10))('the calls of a service are linearizable and take effect once
   if (ALL_SEEDS) expect(operations).toBeGreaterThan(40);
 });
 
+it('a lane that begins again after a compaction reports the sends of a commit without a response', async () => {
+  expect((await runServiceSeed(767_523_243)).anomalies).toEqual([]);
+});
+
 it('a seed repeats exactly', async () => {
   const plan = { themes: Object.keys(THEMES) as Theme[], members: 1, partitions: 1, hasFaults: true, steps: 30 };
   const traces: string[][] = [[], []];
