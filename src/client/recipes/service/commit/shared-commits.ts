@@ -22,14 +22,14 @@ const NO_UNITS: Footprint['units'] = new Map();
 
 interface Shared {
   readonly txn: TxnRequestInit;
-  /** Undefined if no other transaction uses its keys. */
-  readonly units: Footprint['units'] | undefined;
+  /** It may be empty if no other transaction uses its keys. */
+  readonly units: Footprint['units'];
 }
 
 /** Keeps the invariant for one request. */
 function newAdmission(): Admission<Shared> {
   const used = new Map<string, boolean>();
-  return ({ units = NO_UNITS }) => {
+  return ({ units }) => {
     for (const [unit, isWrite] of units) if (used.get(unit) === true || (isWrite && used.has(unit))) return false;
     for (const [unit, isWrite] of units) used.set(unit, isWrite);
     return true;
@@ -62,7 +62,7 @@ export class SharedCommits {
 
   /** For a small transaction whose keys in one lane no other uses. */
   sendWithin(lane: LaneKeys, txn: TxnRequestInit, options: CallOptions): Promise<TxnResponse> {
-    return this.#share(lane, { txn, units: undefined }, options, '');
+    return this.#share(lane, { txn, units: NO_UNITS }, options, '');
   }
 
   /** `others` names any further partitions that the transaction needs. */

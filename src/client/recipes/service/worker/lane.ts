@@ -155,8 +155,9 @@ export class Lane implements LaneAccess {
   #apply(change: Change): void {
     const { name, entry } = change;
     const { calls, sends, cells, due } = this.#names;
-    const prefix = hasPrefix(name, cells) ? cells : hasPrefix(name, sends) ? sends : calls;
-    if (prefix === calls && !hasPrefix(name, calls)) return void (hasPrefix(name, due) && this.#wakeUps.apply(change));
+    if (hasPrefix(name, due)) return this.#wakeUps.apply(change);
+    const prefix = [cells, sends, calls].find((one) => hasPrefix(name, one));
+    if (prefix === undefined) return;
     let cell = this.#knownAt(name, prefix.length);
     if (cell === undefined && entry !== undefined && prefix !== cells) {
       const isCrowded = this.places.isCrowded || this.#changed.length >= CHANGED_CELLS_MAX;
