@@ -171,6 +171,7 @@ describe('with authentication', () => {
     [/^(outbox|ownership|queue|saga) (discard|drain|retry|undrain)$/, ' a b'],
     [/^service (call|discard|retry|send)$/, ' a b c'],
     [/^service (dead|sends|state|timers|waiting)$/, ' a b'],
+    [/^service finish-upgrade$/, ' a'],
     [/^recipe export$/, ' --listen-metrics-url=http://127.0.0.1:0'],
     [/^undo$/, ' --prefix=a --to=2'],
     [/^make-mirror$/, ' {endpoint} --dest-user=anna:pw'],
