@@ -25,11 +25,13 @@ describe('RangeTree', () => {
           tree.remove(start, end, chosen);
           all.delete(chosen);
         }
-        const probe = key();
-        const found: number[] = [];
-        tree.match(probe, found);
-        const expected = [...all].filter(([, r]) => r.start <= probe && probe < r.end).map(([value]) => value);
-        expect(found.sort((a, b) => a - b)).toEqual(expected.sort((a, b) => a - b));
+        // The tree remembers its last answer, which may hold for the next key.
+        for (const probe of [key(), key(), key(), key()].sort()) {
+          const found: number[] = [];
+          tree.match(probe, found);
+          const expected = [...all].filter(([, r]) => r.start <= probe && probe < r.end).map(([value]) => value);
+          expect(found.sort((a, b) => a - b)).toEqual(expected.sort((a, b) => a - b));
+        }
       }
     }
   });

@@ -12,8 +12,17 @@ interface Node<T> {
   right: Node<T> | undefined;
 }
 
+/** The ranges of one key. All keys in [from, to) are in the same ones. */
+interface Match<T> {
+  readonly nodes: Node<T>[];
+  from: string;
+  to: string | undefined;
+}
+
 export class RangeTree<T> {
   #root: Node<T> | undefined;
+  /** The keys of a transaction are often neighbours. It is undefined after a range was added or removed. */
+  #lastMatch: Match<T> | undefined;
   /** State of a xorshift generator. Balance needs well-distributed priorities, not unpredictable ones. */
   #seed = 0x9e3779b9;
 
@@ -33,17 +42,26 @@ export class RangeTree<T> {
       right: undefined,
     };
     this.#root = insert(this.#root, node);
+    this.#lastMatch = undefined;
   }
 
   remove(start: string, end: string, value: T): void {
     const found = find(this.#root, start, end);
     if (found === undefined || !found.values.delete(value) || found.values.size > 0) return;
     this.#root = removeNode(this.#root, start, end);
+    this.#lastMatch = undefined;
   }
 
   /** Appends to `out` the values of every range with start <= key < end. */
   match(key: string, out: T[]): void {
-    collect(this.#root, key, out);
+    if (this.#root === undefined) return;
+    let match = this.#lastMatch;
+    if (match === undefined || key < match.from || (match.to !== undefined && key >= match.to)) {
+      match = { nodes: [], from: '', to: undefined };
+      collect(this.#root, key, match);
+      this.#lastMatch = match;
+    }
+    for (const { values } of match.nodes) for (const value of values) out.push(value);
   }
 
   #nextPriority(): number {
@@ -132,10 +150,24 @@ function merge<T>(left: Node<T> | undefined, right: Node<T> | undefined): Node<T
   return right;
 }
 
-function collect<T>(node: Node<T> | undefined, key: string, out: T[]): void {
-  if (node === undefined || node.maxEnd <= key) return;
-  collect(node.left, key, out);
-  if (node.start > key) return;
-  if (key < node.end) for (const value of node.values) out.push(value);
-  collect(node.right, key, out);
+/** Also narrows `match` to the keys that no start or end separates from `key`. */
+function collect<T>(node: Node<T> | undefined, key: string, match: Match<T>): void {
+  if (node === undefined) return;
+  if (node.maxEnd <= key) return beginAt(match, node.maxEnd);
+  collect(node.left, key, match);
+  if (node.start > key) return endAt(match, node.start);
+  if (key < node.end) {
+    match.nodes.push(node);
+    beginAt(match, node.start);
+    endAt(match, node.end);
+  } else beginAt(match, node.end);
+  collect(node.right, key, match);
+}
+
+function beginAt<T>(match: Match<T>, bound: string): void {
+  if (bound > match.from) match.from = bound;
+}
+
+function endAt<T>(match: Match<T>, bound: string): void {
+  if (match.to === undefined || bound < match.to) match.to = bound;
 }

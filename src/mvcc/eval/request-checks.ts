@@ -79,8 +79,43 @@ function checkOp(op: RequestOp, opsMax: number, nestedMax: number): void {
 }
 
 interface Writes {
-  readonly puts: string[];
-  readonly deletions: DeleteRangeRequest[];
+  readonly puts: readonly string[];
+  readonly deletions: readonly DeleteRangeRequest[];
+}
+
+const NO_WRITES: Writes = { puts: [], deletions: [] };
+
+/** The writes of the steps of a branch that have been taken so far. Each step throws duplicateKey if it writes a key that they put. */
+class LaterWrites implements Writes {
+  readonly puts: string[] = [];
+  readonly deletions: DeleteRangeRequest[] = [];
+  readonly #isPut = new ChangedKeys<true>();
+
+  takePut(name: string): void {
+    if (this.#isPut.get(name)) throw errors.duplicateKey();
+    this.#addPut(name);
+  }
+
+  /** The two branches may write the same keys. */
+  takeStep(success: Writes, failure: Writes): void {
+    if (this.#overlaps(success) || this.#overlaps(failure)) throw errors.duplicateKey();
+    for (const { puts, deletions } of [success, failure]) {
+      for (const name of puts) this.#addPut(name);
+      for (const deletion of deletions) this.deletions.push(deletion);
+    }
+  }
+
+  #addPut(name: string): void {
+    this.#isPut.set(name, true);
+    this.puts.push(name);
+  }
+
+  #overlaps({ puts, deletions }: Writes): boolean {
+    if (this.puts.length === 0) return false;
+    const coversPut = (r: DeleteRangeRequest): unknown =>
+      isSingle(r.rangeEnd) ? this.#isPut.get(toName(r.key)) : this.#isPut.within(r).length > 0;
+    return puts.some((name) => this.#isPut.get(name)) || deletions.some(coversPut);
+  }
 }
 
 /**
@@ -90,33 +125,22 @@ interface Writes {
  * etcd takes its range for an empty one.
  */
 function checkWrites(ops: readonly RequestOp[]): Writes {
-  const all: Writes = { puts: [], deletions: [] };
+  if (ops.length === 0) return NO_WRITES;
   // The steps are taken in reverse, so that a deletion needs only one search.
-  const laterPuts = new ChangedKeys<true>();
-  const isPut = (name: string): boolean => laterPuts.get(name) === true;
-  const coversPut = (r: DeleteRangeRequest): boolean =>
-    isSingle(r.rangeEnd) ? isPut(toName(r.key)) : laterPuts.within(r).length > 0;
-  const takeStep = (...branches: readonly Writes[]): void => {
-    if (branches.some(({ puts, deletions }) => puts.some(isPut) || deletions.some(coversPut)))
-      throw errors.duplicateKey();
-    for (const { puts, deletions } of branches) {
-      for (const name of puts) laterPuts.set(name, true);
-      for (const name of puts) all.puts.push(name);
-      for (const deletion of deletions) all.deletions.push(deletion);
-    }
-  };
-  const [nested, deletions]: [TxnRequest[], DeleteRangeRequest[]] = [[], []];
+  const later = new LaterWrites();
+  const nested: TxnRequest[] = [];
+  const deletions: DeleteRangeRequest[] = [];
   for (const op of ops) {
     const { requestRange, requestTxn, requestDeleteRange: deletion } = op;
     const put = op.requestPut ?? addOf(op);
     if (requestRange !== undefined) continue;
-    if (put !== undefined) takeStep({ puts: [toName(put.key)], deletions: [] });
+    if (put !== undefined) later.takePut(toName(put.key));
     else if (deletion === undefined) nested.push(requestTxn as TxnRequest);
     else if (!isToLast(deletion.rangeEnd) && !isEmptyRange(deletion.key, deletion.rangeEnd)) deletions.push(deletion);
   }
-  for (const { success, failure } of nested.reverse()) takeStep(checkWrites(success), checkWrites(failure));
-  if (deletions.length > 0) takeStep({ puts: [], deletions });
-  return all;
+  for (const { success, failure } of nested.reverse()) later.takeStep(checkWrites(success), checkWrites(failure));
+  if (deletions.length > 0) later.takeStep({ puts: [], deletions }, NO_WRITES);
+  return later;
 }
 
 /** Estimated storage overhead per key (etcd's figure). */

@@ -100,7 +100,7 @@ export function currentKey(tag: number, key: Uint8Array): Buffer {
 export function currentKeyIn(scratch: Scratch, tag: number, name: string): Buffer {
   const out = scratch.take(1 + name.length);
   out[0] = tag;
-  for (let at = 0; at < name.length; at++) out[1 + at] = name.charCodeAt(at);
+  out.write(name, 1, 'latin1');
   return out;
 }
 export const keyOfCurrent = (record: Uint8Array): Buffer => asBuffer(record).subarray(1);

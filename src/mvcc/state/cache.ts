@@ -182,7 +182,7 @@ export class CurrentCache {
     chunk.writeUInt32LE(name.length, at);
     // A large entry has no space that may be overwritten.
     chunk.writeUInt32LE(isLarge ? 0 : space, at + 4);
-    for (let i = 0; i < name.length; i++) chunk[at + HEAD_BYTES + i] = name.charCodeAt(i);
+    chunk.write(name, at + HEAD_BYTES, 'latin1');
     return location;
   }
 

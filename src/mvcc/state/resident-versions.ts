@@ -93,7 +93,9 @@ export class ResidentVersions {
     this.#unwritten = new NameMap();
     this.unwrittenBytes = 0;
     for (const entry of this.#beingWritten) {
-      const [name, { current }] = entry;
+      const [name, { current, isNew }] = entry;
+      // The key has come and gone, which changes neither the disk nor the cache.
+      if (isNew && current === null) continue;
       if (isCached(current)) this.#cache.set(name, current);
       else this.#cache.delete(name);
       yield entry;

@@ -499,14 +499,14 @@ export class Versions {
     const cachesDeleted = !this.storedKeys.hasAllNames && this.deletions.isEmpty;
     const isUseful = (current: Current | null): boolean =>
       isCached && (current === null ? cachesDeleted : current.came === undefined);
-    for (const [name, { current, isNew }] of this.#resident.flush(isUseful)) {
+    for (const [name, { current }] of this.#resident.flush(isUseful)) {
       const key = currentKeyIn(KEYS, Tag.current, name);
       if (current !== null) {
         const stored = history.stored(current);
         const record = VALUES.take(currentBytes(stored));
         writeCurrent(record, 0, stored);
         batch.put(key, record);
-      } else if (!isNew) batch.del(key);
+      } else batch.del(key);
       if (++count % limits.flushSliceKeys === 0) await pause?.();
     }
     await written;
