@@ -101,6 +101,11 @@ export const serviceErrors = {
       Code.failedPrecondition,
       `the service ${quoted(group)} still has the keys or workers of 0.6.0 or earlier: stop those workers, and start one of this release, which upgrades the keys`,
     ),
+  valuesNotMoved: (count: number, key: string): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `the tombstones are deleted, but programs of 0.6.0 have put values that newer programs may have deleted since (${count} in all, such as ${quoted(key)}): put those that you need with this release, delete the other keys, and run this again`,
+    ),
   stillUpgrading: (group: string, progress: string): RpcError =>
     new RpcError(
       Code.unavailable,

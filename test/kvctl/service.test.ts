@@ -130,7 +130,10 @@ test('finish-upgrade deletes the tombstones of moved values, and no other key', 
   for (const key of ['old/a/stored/notes/1', 'old/a/mine']) await client.kv.put(key, '"kept"');
   const service = client.ownership.group('old').service({ stored: { notes: typed<string>() }, methods: {} });
   await (await service.serve()).close();
-  for (const id of [2, 3]) await client.kv.put(`old/a/stored/notes/${id}`, '"later"');
+  for (const id of ['2', '3']) {
+    await service.collections('a').notes.put(id, 'earlier');
+    await client.kv.put(`old/a/stored/notes/${id}`, '"later"');
+  }
   for (const stdout of ['tombstones removed: 1\nvalues moved: 2\n', 'tombstones removed: 0\nvalues moved: 0\n'])
     expect(await kvctl('service finish-upgrade old')).toMatchObject({ code: 0, stdout });
   expect((await client.kv.prefix('old/a/')).kvs.map(({ key }) => Buffer.from(key).toString())).toEqual(['old/a/mine']);

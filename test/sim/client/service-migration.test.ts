@@ -214,6 +214,26 @@ it('never takes a tombstone for a value, and the last step deletes them and move
     expect(await diary.at('a').guestList()).toEqual([1]);
   }));
 
+it('brings back no value that was deleted after an old program has put it', () =>
+  inScene(async ({ client, cluster }) => {
+    const [diary, old] = [diaryOf(client), new OldProgram(client)];
+    const finish = () => finishUpgrade(accessOf({ client, cluster }), new AbortController().signal);
+    for (const key of ['a/stored/pages/1', 'a/owner/state/guests/1']) await old.put(key, 1);
+    await diary.serve();
+    const { pages, guests } = diary.collections('a');
+    for (const key of ['a/stored/pages/1', 'a/owner/state/guests/1']) await old.put(key, 2);
+    await Promise.all([pages.delete('1'), guests.delete('1')]);
+    await old.put('a/owner/state/guests/3', 3);
+    await expect(finish()).rejects.toMatchObject(
+      failure(Code.failedPrecondition, '2 in all, such as "diary/a/owner/state/guests/1"'),
+    );
+    expect([await pages.get('1'), await diary.at('a').guestList()]).toEqual([undefined, [3]]);
+    await pages.put('1', 'wanted');
+    await client.kv.delete('diary/a/owner/state/guests/1');
+    expect(await finish()).toEqual({ removed: 0, moved: 1 });
+    expect([await pages.get('1'), await keysOfCells(client)]).toEqual(['wanted', []]);
+  }));
+
 it('closes the gate again if an old worker starts in a group that had no keys', () =>
   inScene(async ({ client, process }) => {
     const diary = diaryOf(client);

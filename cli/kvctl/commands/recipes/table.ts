@@ -240,7 +240,8 @@ const COMMANDS: readonly CommandSpec[] = [
     summary: 'Deletes the tombstones that an upgrade has left at the former keys of values',
     description: [
       'Run it only when no program of an earlier release reads the service, because those then find every cell empty.',
-      'It also moves the values that they have written since the upgrade. It is safe to interrupt and to repeat.',
+      'It also moves the values that they have written since the upgrade, and fails if one may have been deleted since.',
+      'It is safe to interrupt and to repeat.',
     ].join('\n'),
     examples: ['kvctl service finish-upgrade cells'],
     flags: [],

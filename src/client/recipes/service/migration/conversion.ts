@@ -123,10 +123,24 @@ export const hasValue = (entry: Entry): boolean =>
   isValue(entry) && entry.name.indexOf('/') < entry.name.length - 1 && !TOMBSTONE.equals(entry.kv.value);
 
 /** Calls and results stay, because their old callers may still use them. They expire with their leases. */
-function oldKeyOf({ leavesTombstones }: Converting, entry: Entry): RequestOpInit[] {
+function oldKeyOf(entry: Entry): RequestOpInit[] {
   const { kind, kv } = entry;
   if (kind === 'call' || kind === 'result') return [];
-  return [leavesTombstones && hasValue(entry) ? put(kv.key, TOMBSTONE, kv) : op.delete(kv.key)];
+  return [hasValue(entry) ? put(kv.key, TOMBSTONE, kv) : op.delete(kv.key)];
+}
+
+/**
+ * A value that an old program has put after the migration. A new program may have deleted it since, so it stays where it is unless the
+ * store shows the order. A collection of `state` records its last deletion, and one of `stored` records none.
+ */
+function moveLateValue({ layout }: Converting, entry: Entry): RequestOpInit {
+  const { kv, name } = entry;
+  const prefix = keysOf(layout, entry.cell)[entry.kind === 'state' ? 'state' : 'stored'];
+  const key = under(prefix, entry);
+  const marker = under(prefix, { ...entry, name: name.slice(0, name.indexOf('/') + 1) });
+  const create = onlyIf([when.modRevision(marker, '<', kv.modRevision)], put(key, kv.value, kv), op.delete(kv.key));
+  const failure = [unlessNewer(key, entry), op.delete(kv.key)];
+  return { requestTxn: { compare: [when.missing(key)], success: entry.kind === 'state' ? [create] : [], failure } };
 }
 
 function newKeysOf(converting: Converting, entry: Entry, order: number): RequestOpInit[] {
@@ -188,7 +202,8 @@ export function convert(
   }
   const unwoken = new Map(earliest);
   const ops = entries.map((entry, order) => {
-    const success = [...newKeysOf(converting, entry, order), ...oldKeyOf(converting, entry)];
+    if (!converting.leavesTombstones && hasValue(entry)) return moveLateValue(converting, entry);
+    const success = [...newKeysOf(converting, entry, order), ...oldKeyOf(entry)];
     const dueMs = unwoken.get(entry.cell);
     if (dueMs !== undefined && unwoken.delete(entry.cell)) success.push(wakeUp(converting, entry.cell, dueMs));
     return { requestTxn: { success } };
