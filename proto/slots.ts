@@ -145,6 +145,12 @@ export class SlotMap {
     return slot === undefined ? undefined : this.partitionOfSlot(slot);
   }
 
+  /** Like `partitionOfRange`, for the keys under a prefix. */
+  partitionOfPrefix(prefix: Uint8Array): number | undefined {
+    if (this.#owner !== undefined && this.placed.length === 0) return this.#owner;
+    return this.partitionOfRange(prefix, prefixEnd(prefix) ?? Uint8Array.of(0));
+  }
+
   /** The slot of all keys in [key, end); undefined if the range may span several slots. */
   slotOfRange(key: Uint8Array, end: Uint8Array): number | undefined {
     if (end.length === 0) return this.slotOf(key);

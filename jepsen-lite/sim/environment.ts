@@ -36,6 +36,12 @@ export function simEnvironment(runtime: Runtime, resolve: Resolver = (endpoint) 
   };
 }
 
+/** Simulated work takes no time. Late timers are what a program sees of a busy event loop. */
+export const withLateTimers = (environment: ClientEnvironment, lateMs: number): ClientEnvironment => ({
+  ...environment,
+  after: (delayMs, fn) => environment.after(delayMs + lateMs, fn),
+});
+
 interface OpenCall {
   receive(frame: RpcFrame): void;
   fail(error: RpcError): void;

@@ -4,7 +4,6 @@
 import { type RoutesResponse, ServerService } from '../../../proto/gen/hexkeep.js';
 import { KVService, type RangeRequestInit, type RequestOpInit, type TxnRequestInit } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
-import { prefixEnd } from '../base/bytes.js';
 import type { CallMetadata, ClientEnvironment } from '../base/environment.js';
 import type { Endpoint } from './endpoints.js';
 
@@ -55,7 +54,7 @@ export class Routes {
   /** Undefined if the keys under `prefix` may be in several partitions. */
   partitionOfPrefix(prefix: Uint8Array): number | undefined {
     if (this.#environment.nowMs() >= this.#staleAtMs) this.#refresh();
-    return this.#slots.partitionOfRange(prefix, prefixEnd(prefix));
+    return this.#slots.partitionOfPrefix(prefix);
   }
 
   /** The healthy endpoints that follow in `partition`, except those that lead a partition that `isLoaded`. */

@@ -12,7 +12,7 @@ import { isOutOfSpace } from '../../../../src/client/recipes/shared/full-store.j
 import { errors } from '../../../../src/errors.js';
 import { sleep } from '../../../../src/runtime/sleep.js';
 import type { SimNode } from '../../../runtime/sim-node.js';
-import { simEnvironment } from '../../../sim/environment.js';
+import { simEnvironment, withLateTimers } from '../../../sim/environment.js';
 import { isClear, outcomeOf } from '../careless/errors.js';
 import { type Loss, losingResponses } from '../careless/lost-responses.js';
 import type { Scene } from '../scene.js';
@@ -23,6 +23,7 @@ import { Reader } from './reader.js';
 import { type Call, CRASHES_OWNER, hasSameId, type Records, type Task } from './records.js';
 
 const TIMEOUT_MS = 10_000;
+const LATE_MS = 5;
 /** A call may take a second beyond its deadline to learn its outcome. */
 const OVERDUE_MS_MAX = 1_050;
 /** Well within the five minutes for which a result is kept. */
@@ -76,7 +77,7 @@ export class Process {
     const drawLoss = (): Loss =>
       !records.isCalm && scene.chance(lossShare) ? scene.pick(['silence', 'broken']) : undefined;
     this.#client = scene.cluster.client(this.name, {
-      environment: losingResponses(simEnvironment(runtime), drawLoss),
+      environment: losingResponses(withLateTimers(simEnvironment(runtime), records.isBusy ? LATE_MS : 0), drawLoss),
       retryWrites: scene.chance(0.5),
       pipelining: scene.chance(0.5),
       routing: scene.chance(0.5),

@@ -166,12 +166,17 @@ export class Records {
   readonly hasLargeCalls: boolean;
   /** The budget of each worker for its cells. */
   readonly memoryBytes: number | undefined;
+  readonly isBusy: boolean;
   readonly #scene: Scene;
 
-  constructor(scene: Scene, { hasLargeCalls, memoryBytes }: Pick<Records, 'hasLargeCalls' | 'memoryBytes'>) {
+  constructor(
+    scene: Scene,
+    { hasLargeCalls, memoryBytes, isBusy }: Pick<Records, 'hasLargeCalls' | 'memoryBytes' | 'isBusy'>,
+  ) {
     this.#scene = scene;
     this.hasLargeCalls = hasLargeCalls;
     this.memoryBytes = memoryBytes;
+    this.isBusy = isBusy;
     this.cells = scene.pick(CELL_SETS);
     // A query reads up to 64 values from the store, and more from a copy.
     this.ids = Array.from({ length: hasLargeCalls ? 200 : scene.pick([2, 6, 6, 48, 66]) }, (_, i) => `k${i}`);

@@ -71,6 +71,8 @@ interface Plan {
   readonly backlogRound: number;
   /** The first workers find the keys of 0.6.0. */
   readonly migrates: boolean;
+  /** The timers of the workers are late, so their cells gather sends. */
+  readonly isBusy: boolean;
 }
 
 /** `point` lies between 0 and 1. */
@@ -100,6 +102,7 @@ function planOf(seed: number): Plan {
     backlogRound: random.below(10) + (episode === 'fullStore' ? EPISODES.fullStore.rounds : 0),
     migrates: random.float() < 0.2,
     lanes: random.float() < 0.9 ? FEW_LANES : LANE_COUNT,
+    isBusy: random.float() < 0.2,
   };
 }
 

@@ -25,7 +25,7 @@ import type { ServiceCallOptions } from './request.js';
 /** Sends do not expire, so a cell without an owner would otherwise collect them until the store is full. */
 const WAITING_SENDS_MAX = 10_000;
 /** Counting costs the server as much as there are sends, so only one of so many counts those of its cell. */
-const SENDS_PER_COUNT = 32;
+const SENDS_PER_COUNT = 128;
 const RECOUNT_MS = 1_000;
 /** A send with an older revision in its stamp would pass the backlog that other processes have stored since. */
 const REVISION_AGE_MS_MAX = 1_000;
@@ -161,16 +161,17 @@ export class Sender {
       const read = kv.txn().do(op.get((items[0] as Item).keys.lane.owner, { keysOnly: true }));
       this.#learn((await read.commit(options)).header?.revision);
     }
-    const success = items.map((item) =>
-      storeOp(item, stampOf(this.#revision, this.#sequence++, uniqueId(environment))),
-    );
     const counted = items[Math.floor(environment.random() * Math.max(items.length, SENDS_PER_COUNT))];
-    if (counted !== undefined) success.push(...countOps(counted.keys));
+    // After the puts, the counts would make the server sort those.
+    const success = counted === undefined ? [] : countOps(counted.keys);
+    const counts = success.length;
+    for (const item of items)
+      success.push(storeOp(item, stampOf(this.#revision, this.#sequence++, uniqueId(environment))));
     const { responses, header } = await commitOnce(connection, { success }, { ...remaining(), isRaw: true });
     this.#learn(header?.revision);
-    if (counted !== undefined) this.#counted(counted.keys, responses.slice(items.length));
+    if (counted !== undefined) this.#counted(counted.keys, responses.slice(0, counts));
     return items.map((_, i) => {
-      const nested = responses[i]?.responseTxn;
+      const nested = responses[counts + i]?.responseTxn;
       if (nested?.succeeded !== false) return undefined;
       const [result, marker] = nested.responses.map(({ responseRange }) => responseRange?.kvs[0]);
       return { result, marker };

@@ -18,6 +18,9 @@ const CELL_BYTES = 4_096;
 /** While the retries of a cell need more memory than this, its other sends wait for their first attempt. */
 const RETRY_BYTES_MAX = 16 * 2 ** 20;
 
+/** With more, the commit is a small part of their cost. */
+const GATHERED_SENDS_MAX = 16;
+
 const NOTHING: Iterator<Call, undefined> = { next: () => ({ done: true, value: undefined }) };
 
 export class Backlog {
@@ -74,7 +77,12 @@ export class Backlog {
     if (entry === undefined) return;
     const [method, id] = splitName(textOfName(name).slice(this.keys.calls.length));
     const arrival = this.#arrival(entry.createRevision);
-    this.calls.add(new Call({ source: { kind: 'call', name, entry }, method, id, arrival }));
+    this.#addCall(new Call({ source: { kind: 'call', name, entry }, method, id, arrival }));
+  }
+
+  #addCall(call: Call): void {
+    this.calls.add(call);
+    this.#lane.serving.gathering.onCall();
   }
 
   onSend(change: Change): void {
@@ -90,7 +98,7 @@ export class Backlog {
 
   addDirect(source: DirectSource, method: string, id: string): Call {
     const call = new Call({ source, method, id, arrival: this.#arrival(this.#lane.watch.revision) });
-    this.calls.add(call);
+    this.#addCall(call);
     return call;
   }
 
@@ -191,6 +199,14 @@ export class Backlog {
     const schedule = this.contents?.schedule;
     if (this.wakeUps.size > 0 && schedule?.hasSetAside !== true) return true;
     return schedule !== undefined && schedule.size > 0 && schedule.isDue(wallMs(this.#environment));
+  }
+
+  /** Whether its only work is a few sends, which it has in memory, so that a later commit could take more. */
+  get mayGather(): boolean {
+    const { sends, contents } = this;
+    if (contents === undefined || this.calls.size > 0 || this.wakeUps.size > 0) return false;
+    const isFew = sends.unreadAfter === undefined && sends.window.size < GATHERED_SENDS_MAX;
+    return isFew && !contents.schedule.isDue(wallMs(this.#environment));
   }
 
   /** The time until a cell without work has some again, unless the lane will tell it. */

@@ -127,8 +127,9 @@ export class Call {
     return `${this.method}/${this.id}`;
   }
 
-  get json(): Uint8Array {
-    return this.source.kind === 'direct' ? this.source.json : this.source.entry.value;
+  /** See `Entry.json`. */
+  get json(): Uint8Array | string {
+    return this.source.kind === 'direct' ? this.source.json : this.source.entry.json;
   }
 
   /** Undefined until its end is committed. */

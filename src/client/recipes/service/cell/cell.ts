@@ -9,6 +9,7 @@ import type { Memory } from '../reads/memory.js';
 import type { CellKeys } from '../stored/keys.js';
 import type { Request } from '../stored/results.js';
 import type { Resident } from '../worker/budget.js';
+import type { Gatherer } from '../worker/gathering.js';
 import type { Waiting } from '../worker/reporter.js';
 import type { LaneAccess } from '../worker/serving.js';
 import { Backlog } from './backlog.js';
@@ -19,7 +20,7 @@ import { CellCommits, type Progress } from './commits.js';
 /** A step finds nothing to commit if its work has just left. It then awaits no request, so an endless series would freeze the process. */
 const IDLE_STEPS_MAX = 1_000;
 
-export class Cell implements Resident {
+export class Cell implements Resident, Gatherer {
   readonly backlog: Backlog;
   /** Its share of the worker's budget. */
   heapBytes = 0;
@@ -34,6 +35,8 @@ export class Cell implements Resident {
   #hasPlace = false;
   /** Wakes it for sends and timers that it has set aside. */
   #alarm: ClientTimer | undefined;
+  /** The end of its last commit, unless it has gathered sends since. A cell that is rarely used would collect nothing. */
+  #committedMs = Number.NEGATIVE_INFINITY;
 
   /** `hasUnread` says whether the store may have sends for the cell. */
   constructor(lane: LaneAccess, keys: CellKeys, hasUnread: boolean) {
@@ -46,7 +49,20 @@ export class Cell implements Resident {
   review(): void {
     this.#account();
     if (this.#work !== undefined || this.#lane.watch.signal.aborted) return;
-    if (this.backlog.hasEnded || this.backlog.hasWork()) this.#start();
+    if (this.backlog.hasEnded || (this.backlog.hasWork() && !this.#gathers())) this.#start();
+  }
+
+  /** Whether its work waits for more sends. */
+  #gathers(): boolean {
+    const { gathering } = this.#lane.serving;
+    if (this.backlog.mayGather && gathering.holds(this, this.#committedMs)) return true;
+    gathering.leave(this);
+    return false;
+  }
+
+  resume(): void {
+    this.#committedMs = Number.NEGATIVE_INFINITY;
+    this.#start();
   }
 
   #start(): void {
@@ -132,17 +148,21 @@ export class Cell implements Resident {
     const { serving, watch } = this.#lane;
     this.#alarm?.cancel();
     this.#alarm = undefined;
+    let isGathering = false;
     let recover: (() => void) | undefined;
     try {
       for (let [failures, idleSteps] = [0, 0]; !watch.signal.aborted;) {
         this.#finishEnded();
         if (this.backlog.hasWork()) {
+          isGathering = this.#gathers();
+          if (isGathering) break;
           const progress = await this.#step();
           idleSteps = progress === 'idle' ? idleSteps + 1 : 0;
           invariant(idleSteps < IDLE_STEPS_MAX, 'service: a cell has work, but nothing to commit');
           const hasFailed = progress === 'backOff' || progress === 'laneFailed';
           if (progress === 'laneFailed') recover ??= this.#lane.places.fail();
           if (progress === 'committed') {
+            this.#committedMs = this.#environment.nowMs();
             failures = 0;
             recover?.();
             recover = undefined;
@@ -157,7 +177,7 @@ export class Cell implements Resident {
     }
     recover?.();
     this.#work = undefined;
-    const { restMs } = this.backlog;
+    const restMs = isGathering ? undefined : this.backlog.restMs;
     if (restMs !== undefined && !watch.signal.aborted)
       this.#alarm = this.#environment.after(restMs, () => this.#ring());
     this.#leavePlace();
@@ -247,6 +267,7 @@ export class Cell implements Resident {
   /** Ends the cell after its lane's signal has aborted. Its waiting calls are left to the next owner. It never rejects. */
   async close(): Promise<void> {
     const { backlog } = this;
+    this.#lane.serving.gathering.leave(this);
     await this.#work;
     this.#alarm?.cancel();
     for (const { source } of backlog.calls.all)

@@ -64,8 +64,10 @@ export class SendLine {
     if (this.#meanwhile !== undefined) return void this.#meanwhile.push(change);
     if (revision <= this.#readRevision) return undefined;
     const removed = this.#window.get(name);
-    if (removed?.source.kind === 'send') this.#bytes -= storedBytesOf(name, removed.source.entry);
-    this.#window.delete(name);
+    if (removed?.source.kind === 'send') {
+      this.#bytes -= storedBytesOf(name, removed.source.entry);
+      this.#window.delete(name);
+    }
     if (entry === undefined || this.unreadAfter !== undefined) return removed;
     const isFull = this.#window.size >= WINDOW_SENDS_MAX || this.#bytes >= WINDOW_BYTES_MAX;
     if (isFull) this.unreadAfter = revision - 1;

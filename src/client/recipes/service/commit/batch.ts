@@ -272,7 +272,7 @@ export class Batch implements RunningCell, CommitSource {
   }
 
   /** Runs the method. Resolves to undefined if the call is postponed. */
-  async #answerOf(call: Call, json: Uint8Array): Promise<Answer | undefined> {
+  async #answerOf(call: Call, json: Call['json']): Promise<Answer | undefined> {
     const { serving, watch } = this.lane;
     const { environment } = serving.connection;
     const { cell } = this.memory.keys;
@@ -295,12 +295,15 @@ export class Batch implements RunningCell, CommitSource {
     this.#run = run;
     const endRun = call.beginRun(environment.nowMs());
     try {
-      const success = await traceRun(serving, { cell, call, stored: request, notAnError: POSTPONED }, async (trace) => {
+      const { result } = await traceRun(serving, { cell, call, stored: request, notAnError: POSTPONED }, (trace) => {
         run.trace = trace;
-        return this.#admit(run, await run.perform(contextOf(this, run), (context) => method(context, request.input)));
-      }).finally(() => endRun(environment.nowMs()));
-      return { result: success.result };
+        const performed = run.perform(contextOf(this, run), (context) => method(context, request.input));
+        return performed.then((success) => this.#admit(run, success));
+      });
+      endRun(environment.nowMs());
+      return { result };
     } catch (error) {
+      endRun(environment.nowMs());
       return error === POSTPONED ? undefined : await this.#afterThrow(run, error);
     }
   }

@@ -29,7 +29,7 @@ export type Precedent =
 const NONE: Precedent = { kind: 'none' };
 
 export class Receipt {
-  readonly json: Uint8Array;
+  readonly json: Call['json'];
   readonly #cell: RunningCell;
   readonly #call: Call;
   /** The key that holds the request. A direct call also ends a stored one with the same ID. */

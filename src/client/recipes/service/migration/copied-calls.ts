@@ -10,7 +10,7 @@ import type { Precedent } from '../commit/receipt.js';
 import type { RunningCell } from '../method/run.js';
 import { objectOf } from '../stored/results.js';
 
-const START_OF_COPY = Buffer.from('{"originalRevision":');
+const START_OF_COPY = '{"originalRevision":';
 
 /** A value that is no JSON object stays as it is, and never runs. */
 export function copyOf({ value, modRevision }: KeyValue): Uint8Array {
@@ -18,8 +18,8 @@ export function copyOf({ value, modRevision }: KeyValue): Uint8Array {
   return request === undefined ? value : Buffer.from(JSON.stringify({ originalRevision: modRevision, ...request }));
 }
 
-export const isCopy = ({ kind, json }: Call): boolean =>
-  kind === 'call' && START_OF_COPY.every((byte, i) => json[i] === byte);
+export const isCopy = (call: Call): boolean =>
+  call.source.kind === 'call' && call.source.entry.startsWith(START_OF_COPY);
 
 /** It ends a copy whose original no longer waits, and stores no result. */
 export const WITHDRAWN: Precedent = { kind: 'repeated', result: Buffer.from('{"error":{},"withdrawn":true}') };

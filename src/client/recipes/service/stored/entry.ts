@@ -30,6 +30,11 @@ export class Entry {
     return isAsciiText(this.#text) ? this.#text : this.value;
   }
 
+  /** `start` must be ASCII. */
+  startsWith(start: string): boolean {
+    return this.#text.startsWith(start);
+  }
+
   get length(): number {
     return this.#text.length;
   }

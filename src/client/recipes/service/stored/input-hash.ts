@@ -10,7 +10,7 @@ import { objectOf } from './results.js';
 
 /** These are 132 bits. */
 const HASH_CHARS = 22;
-const FIELD = Buffer.from('"inputHash"');
+const FIELD = '"inputHash"';
 
 const withSortedProperties = (_name: string, value: unknown): unknown =>
   record.accepts(value)
@@ -24,8 +24,9 @@ export function hashOfInput(json: Uint8Array): string {
 }
 
 /** The hash that a call, a send or a result carries. Most have none, and are not parsed. */
-export function carriedHash(json: Uint8Array): string | undefined {
-  if (!Buffer.from(json.buffer, json.byteOffset, json.byteLength).includes(FIELD)) return undefined;
+export function carriedHash(json: Uint8Array | string): string | undefined {
+  const searched = typeof json === 'string' ? json : Buffer.from(json.buffer, json.byteOffset, json.byteLength);
+  if (!searched.includes(FIELD)) return undefined;
   const inputHash = objectOf<{ inputHash?: unknown }>(json)?.inputHash;
   return typeof inputHash === 'string' ? inputHash : undefined;
 }

@@ -156,8 +156,8 @@ export class Lane implements LaneAccess {
     const { name, entry } = change;
     const { calls, sends, cells, due } = this.#names;
     if (hasPrefix(name, due)) return this.#wakeUps.apply(change);
-    const prefix = [cells, sends, calls].find((one) => hasPrefix(name, one));
-    if (prefix === undefined) return;
+    const prefix = hasPrefix(name, cells) ? cells : hasPrefix(name, sends) ? sends : calls;
+    if (prefix === calls && !hasPrefix(name, calls)) return;
     let cell = this.#knownAt(name, prefix.length);
     if (cell === undefined && entry !== undefined && prefix !== cells) {
       const isCrowded = this.places.isCrowded || this.#changed.length >= CHANGED_CELLS_MAX;

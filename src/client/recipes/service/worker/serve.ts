@@ -20,6 +20,7 @@ import type { SharedGroup } from '../shared-group.js';
 import type { CellKeys } from '../stored/keys.js';
 import { Budget, MEMORY_BYTES_DEFAULT } from './budget.js';
 import { bugReporter, deadLetterWarner } from './bugs.js';
+import { Gathering } from './gathering.js';
 import { type Lane, serveLane } from './lane.js';
 import { namesOf, refuseOtherService } from './one-service.js';
 import { CallReporter, type Waiting } from './reporter.js';
@@ -78,6 +79,7 @@ function servingOf(
   return {
     ...group,
     ...definition,
+    gathering: new Gathering(group.connection.environment),
     budget: new Budget(group.connection.environment, memoryBytes),
     commits: new SharedCommits(group),
     places: new PlaceChecks(definition, group.queries.probe),

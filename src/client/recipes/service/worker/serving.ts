@@ -15,12 +15,14 @@ import type { LaneReads } from '../stored/lane-batcher.js';
 import { RESULT_SECONDS } from '../stored/results.js';
 import type { Budget, Resident } from './budget.js';
 import type { BugReporter } from './bugs.js';
+import type { Gathering } from './gathering.js';
 import type { LaneWatch } from './lane-watch.js';
 import type { Places } from './places.js';
 import type { CallReporter } from './reporter.js';
 
 export interface Serving extends GroupAccess, Definition {
   readonly budget: Budget;
+  readonly gathering: Gathering;
   readonly expiry: Expiry;
   readonly reads: LaneReads;
   readonly commits: SharedCommits;
