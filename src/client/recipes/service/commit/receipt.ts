@@ -7,9 +7,10 @@ import { utf8 } from '../../shared/reader.js';
 import type { Answer, Call, StoredSource } from '../cell/call.js';
 import { assume } from '../method/cached-reads.js';
 import type { RunningCell } from '../method/run.js';
+import { afterFailure } from '../stored/failures.js';
 import { carriedHash, isOfOtherInput } from '../stored/input-hash.js';
 import { encodeError, isCrashError, isFailure, withFields } from '../stored/results.js';
-import { afterFailure, decodeSend, encodeSend, type SendKind } from '../stored/sends.js';
+import { decodeSend, encodeSend, type SendKind } from '../stored/sends.js';
 import { stampOf } from '../stored/stamps.js';
 
 /** A method may throw any value, also undefined. */

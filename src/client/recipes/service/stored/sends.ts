@@ -1,22 +1,14 @@
-// The stored form of sends and timers, and what a failure makes of it. A timer is a send with a name and a due time.
+// The stored form of sends and timers. A timer is a send with a name and a due time.
 
 import { serviceErrors } from '../../../../errors/service.js';
-import { errors, isQuotaFull } from '../../../../errors.js';
 import { keySegment } from '../../../base/arguments.js';
-import { messageOf } from '../../../base/callbacks.js';
-import { type ClientEnvironment, wallMs } from '../../../base/environment.js';
 import { storable } from '../../../base/storable.js';
-import { backoffMs } from '../../../base/timing.js';
 import type { TraceFields } from '../../../connection/trace-parent.js';
 import type { Write } from '../../../stm/write-set.js';
 import { splitName } from './keys.js';
 import { objectOf } from './results.js';
 
-/** With these delays, the last attempt comes 8 to 17 minutes after the first, which outlasts a rolling deploy. */
-export const SEND_ATTEMPTS_MAX = 12;
-const RETRY_MS_MIN = 1_000;
-const RETRY_MS_MAX = 256_000;
-const ERROR_CHARS_MAX = 300;
+const MALFORMED_BYTES_MAX = 300;
 /** A record must still fit in a request, by default of 1.5 MiB, when a failure has enlarged it. */
 const SEND_MIB_MAX = 1;
 
@@ -68,7 +60,7 @@ export function decodeSend(kind: SendKind, value: Uint8Array | string): SendReco
     isOptionalNumber(record.dueMs) &&
     isOptionalNumber(record.failures) &&
     (kind === 'send' || record.malformed !== undefined || keySegment.accepts(record.method));
-  return isValid ? record : { malformed: Buffer.from(value).toString('utf8', 0, ERROR_CHARS_MAX) };
+  return isValid ? record : { malformed: Buffer.from(value).toString('utf8', 0, MALFORMED_BYTES_MAX) };
 }
 
 /** Parses the part of a waiting send's key after its cell: `STAMP/METHOD[/ID]`. Without a chosen ID, the stamp is the ID. */
@@ -76,20 +68,4 @@ export function parseSendKey(rest: string): { stamp: string; method: string; id:
   const [stamp, name] = splitName(rest);
   const [method, id] = splitName(name);
   return { stamp, method, id: id || stamp };
-}
-
-/** The record of a send or a timer whose attempt has failed with `error`. That of a dead letter has no `dueMs`. */
-export function afterFailure(
-  environment: ClientEnvironment,
-  record: SendRecord,
-  error: unknown,
-  mayRetry: boolean,
-): SendRecord {
-  // A full store is not the fault of the send, which keeps its last attempt until there is space again.
-  const isFull = isQuotaFull(error) || errors.noSpace.is(error);
-  const failures = Math.min((record.failures ?? 0) + 1, isFull ? SEND_ATTEMPTS_MAX - 1 : Number.POSITIVE_INFINITY);
-  const noted = { ...record, failures, error: messageOf(error).slice(0, ERROR_CHARS_MAX) };
-  if (!mayRetry || failures >= SEND_ATTEMPTS_MAX) return { ...noted, dueMs: undefined };
-  const delayMs = backoffMs(environment, failures - 1, RETRY_MS_MIN, RETRY_MS_MAX);
-  return { ...noted, dueMs: Math.ceil(wallMs(environment) + delayMs) };
 }
