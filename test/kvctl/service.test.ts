@@ -194,7 +194,7 @@ test('sends and timers are listed as text, and the dead letters among them are r
   expect((await kvctl('doctor')).stdout).toContain('The service "post" has 4 dead letters. [cell-dead-letters]');
 
   expect((await kvctl('service discard post a sends/pay/2 sends/pay/3 sends/pay/4')).stderr).toContain(
-    'sends/pay/2 (it is still retrying, and has used 1 of 12 attempts), sends/pay/3 (it is still waiting to run), sends/pay/4\n',
+    'sends/pay/2 (it is still retrying, and has used 1 of its attempts), sends/pay/3 (it is still waiting to run), sends/pay/4\n',
   );
   expect((await kvctl('service retry post a sends/pay/1')).stdout).toBe('1 retried\n');
   expect((await json('service sends post a')).sends[1]).toMatchObject({

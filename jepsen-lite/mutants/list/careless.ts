@@ -76,8 +76,8 @@ export const carelessMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/client/recipes/saga/runner.ts',
-        find: 'giveUp(describe(error), call.isInDoubt || call.mayHaveEffect)',
-        replace: 'giveUp(describe(error), call.mayHaveEffect)',
+        find: 'giveUp(describeError(error), call.isInDoubt || call.mayHaveEffect)',
+        replace: 'giveUp(describeError(error), call.mayHaveEffect)',
       },
     ],
     hint: { search: 'library' },

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { clientErrors, messageOf as plainMessageOf } from '../../errors.js';
-import { describeError } from '../recipes/queue/layout.js';
+import { describeError } from '../recipes/shared/stored-error.js';
 
 /** Some libraries create their errors without calling the constructor of Error, and attach the request to them. */
 const requestError = (): unknown =>

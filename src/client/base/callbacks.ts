@@ -4,10 +4,14 @@ import { inspect } from 'node:util';
 import { isErrorLike } from '../../value-kinds.js';
 import { isTransient } from './timing.js';
 
-/** Describes a thrown value, which need not be an Error or convertible to a string. */
+/** Describes a thrown value, which need not be an Error or convertible to a string. It never throws. */
 export function messageOf(error: unknown): string {
-  if (isErrorLike(error)) return String(error.message);
-  return typeof error === 'string' ? error : inspect(error, { breakLength: Number.POSITIVE_INFINITY });
+  try {
+    if (isErrorLike(error)) return String(error.message);
+    return typeof error === 'string' ? error : inspect(error, { breakLength: Number.POSITIVE_INFINITY });
+  } catch {
+    return 'a value that cannot be read was thrown';
+  }
 }
 
 const warnOfFailure = (name: string, error: unknown): void =>

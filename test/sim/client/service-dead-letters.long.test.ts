@@ -6,7 +6,7 @@ import { AlarmAction, AlarmType, MaintenanceService } from '../../../proto/gen/r
 import { type Client, op, prefixRange } from '../../../src/client/index.js';
 import { Layout } from '../../../src/client/recipes/ownership/layout.js';
 import { inspectGroup } from '../../../src/client/recipes/service/status/status.js';
-import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/stored/sends.js';
+import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/stored/failures.js';
 import { REPORT_CELLS_MAX } from '../../../src/client/recipes/service/worker/reporter.js';
 import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import type { Reader } from '../../../src/client/recipes/shared/reader.js';

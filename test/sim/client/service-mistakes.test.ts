@@ -2,7 +2,7 @@
 
 import { afterEach, expect, it, vi } from 'vitest';
 import { type Keys, op, typed } from '../../../src/client/index.js';
-import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/stored/sends.js';
+import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/stored/failures.js';
 import { cellKeys } from '../../support/service-keys.js';
 import { inScene } from './recipe-scene.js';
 

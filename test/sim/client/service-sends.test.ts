@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { type Client, Code, type FinishedCall, type Keys, typed } from '../../../src/client/index.js';
-import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/stored/sends.js';
+import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/stored/failures.js';
 import { stampOf } from '../../../src/client/recipes/service/stored/stamps.js';
 import { cellKeys } from '../../support/service-keys.js';
 import { inScene } from './recipe-scene.js';

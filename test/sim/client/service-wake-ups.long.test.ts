@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { KVService, type RequestOpInit, type TxnRequestInit } from '../../../proto/gen/rpc.js';
 import { type Client, Code, RpcError, textOf } from '../../../src/client/index.js';
-import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/stored/sends.js';
+import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/stored/failures.js';
 import { intercept } from '../../support/client-spies.js';
 import { cellKeys, cellsInLaneOf } from '../../support/service-keys.js';
 import { inScene } from './recipe-scene.js';

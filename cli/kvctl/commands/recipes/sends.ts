@@ -4,7 +4,6 @@ import { prefixRange, type SendStatus } from '../../../../src/client/index.js';
 import { resourceId } from '../../../../src/client/recipes/ownership/context.js';
 import { LANES } from '../../../../src/client/recipes/ownership/lanes.js';
 import { CellSends } from '../../../../src/client/recipes/service/caller/dead-letters.js';
-import { SEND_ATTEMPTS_MAX } from '../../../../src/client/recipes/service/stored/failures.js';
 import { laneKeysOf } from '../../../../src/client/recipes/service/stored/keys.js';
 import { textAfter } from '../../../../src/client/recipes/shared/reader.js';
 import { refuse } from '../../exit.js';
@@ -70,8 +69,7 @@ async function liveSends(stored: CellSends, ids: ReadonlySet<string>): Promise<M
   for await (const { id, state, failures } of stored.list()) {
     if (!ids.has(id)) continue;
     if (state === 'pending') live.set(id, 'it is still waiting to run');
-    if (state === 'retrying')
-      live.set(id, `it is still retrying, and has used ${failures} of ${SEND_ATTEMPTS_MAX} attempts`);
+    if (state === 'retrying') live.set(id, `it is still retrying, and has used ${failures} of its attempts`);
   }
   return live;
 }

@@ -12,6 +12,7 @@ import { decodeSend, parseSendKey, type SendKind } from '../../../../src/client/
 import { revisionOfSend } from '../../../../src/client/recipes/service/stored/stamps.js';
 import { readerOf } from '../../../../src/client/recipes/shared/connection-reader.js';
 import { ageMsOf, textAfter, utf8 } from '../../../../src/client/recipes/shared/reader.js';
+import { summaryOf, textOfSummary } from '../../../../src/client/recipes/shared/stored-error.js';
 import { escapeControlCharacters } from '../../../../src/terminal-text.js';
 import { Exit, ExitError, refuse } from '../../exit.js';
 import type { ReportRecord } from '../../output/report.js';
@@ -49,7 +50,8 @@ function exitOf(error: unknown): unknown {
     new ExitError(code, fromUtf8(escapeControlCharacters(message)));
   if (error instanceof MethodError) {
     const code = error.code === undefined ? '' : ` (${error.code})`;
-    return exit(EXIT_METHOD_THREW, `the method threw ${error.name}${code}: ${error.message}`);
+    const text = textOfSummary({ ...summaryOf(error), code: undefined }, Number.POSITIVE_INFINITY);
+    return exit(EXIT_METHOD_THREW, `the method threw ${error.name}${code}: ${text}`);
   }
   if (error instanceof RpcError) return exit(error.retryable ? EXIT_RETRYABLE : Exit.error, error.message);
   // The library has refused an argument.

@@ -29,19 +29,17 @@ import { type HeldLock, Locks } from '../../locks/lock.js';
 import { checkAttempt, type StmAttempt } from '../../stm/stm.js';
 import type { Watches } from '../../watch/watch.js';
 import { readerOf } from '../shared/connection-reader.js';
-import { delay, RETRY_DELAY_MS_DEFAULT, retryDelayOf } from '../shared/delays.js';
 import { needsSpace, waitForSpace } from '../shared/full-store.js';
+import { delayAfter, type RetryDelayOptions, retryDelayOptions, retryDelaysOf } from '../shared/retry-policy.js';
 import { Space } from '../shared/space.js';
 import { HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../shared/worker.js';
 import { BATCH_MESSAGES_MAX, Consumer, type Receiver } from './consumer.js';
 import type { OutboxBatch, OutboxMessage } from './message.js';
 import { CONSUMER, MESSAGES, type OutboxStatus, readOutbox } from './status.js';
 
-export interface OutboxWorkerOptions extends WorkerOptions {
+export interface OutboxWorkerOptions extends WorkerOptions, RetryDelayOptions {
   /** The most messages that are acknowledged together, and so may be repeated after a crash. Default and maximum: 64. */
   readonly batchMax?: number;
-  /** The longest delay before the first retry. It doubles with each attempt, up to 64 times as much. Default: 1,000. */
-  readonly retryDelayMs?: number;
   /** Called with each error, and with the message's ID if a single message has failed. Default: a process warning. */
   readonly onError?: (error: unknown, id?: string) => void;
 }
@@ -53,7 +51,7 @@ const batchLimit: Kind = {
 const outboxWorkerOptions: Fields<OutboxWorkerOptions> = {
   ...workerOptions,
   batchMax: batchLimit,
-  retryDelayMs: delay,
+  ...retryDelayOptions,
   onError: callback,
 };
 
@@ -161,11 +159,8 @@ export class Outbox<T = unknown> {
   #worker(handler: Handler<T>, options: OutboxWorkerOptions): RecipeWorker {
     checkOptions(options, outboxWorkerOptions);
     const space = this.#space;
-    const {
-      batchMax = BATCH_MESSAGES_MAX,
-      retryDelayMs = RETRY_DELAY_MS_DEFAULT,
-      timeoutMs = HANDLER_MS_DEFAULT,
-    } = options;
+    const { batchMax = BATCH_MESSAGES_MAX, timeoutMs = HANDLER_MS_DEFAULT } = options;
+    const delays = retryDelaysOf(options);
     const onError = options.onError ?? reporterOf(`a message of the outbox ${quoted(space.name)}`);
     let failing: { readonly id: string | undefined; readonly attempts: number } | undefined;
     const deliver = async (session: Session, lock: HeldLock, stop: AbortSignal): Promise<void> => {
@@ -178,7 +173,7 @@ export class Outbox<T = unknown> {
       callSafely('onError', () => onError(error, id));
       if (needsSpace(error)) await waitForSpace(space, lock.signal, stop);
       // The lock makes all workers wait. Its release then fences a handler that has timed out, and lets another worker try.
-      const delayMs = retryDelayOf(space, failing.attempts, retryDelayMs);
+      const delayMs = delayAfter(delays, failing.attempts, space.environment.random());
       await withEither(stop, lock.signal, (signal) => pause(skippable(space.environment), delayMs, signal)).catch(
         () => {},
       );

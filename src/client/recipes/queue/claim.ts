@@ -13,9 +13,10 @@ import type { Session } from '../../lease/session.js';
 import type { StmAttempt } from '../../stm/stm.js';
 import { type Commits, commitOnce } from '../shared/commits.js';
 import type { Space } from '../shared/space.js';
+import { describeError } from '../shared/stored-error.js';
 import { useOf } from './attempt-ids.js';
 import type { Ids, Naming } from './ids.js';
-import { describeError, offerOp, retryOp } from './layout.js';
+import { offerOp, retryOp } from './layout.js';
 import { ACTIVE, CLAIM, DATA, DEAD, encodeState, type JobState, NAMES } from './stored.js';
 
 interface Claimed {

@@ -5,12 +5,13 @@ import { checkOptions, type Fields, flag, refuseOptions } from '../../base/argum
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { checkAttempt, type StmAttempt } from '../../stm/stm.js';
 import { delay } from '../shared/delays.js';
+import { isPermanent } from '../shared/permanent-error.js';
 import type { Claim, Interruption } from './claim.js';
 
 export interface FailOptions extends CallOptions {
   /** How long the job waits before its next attempt. Default: 0. */
   readonly delayMs?: number;
-  /** False makes the job a dead letter even if it has attempts left. Default: true. */
+  /** False makes the job a dead letter even if it has attempts left. Default: true, unless the error is a PermanentError. */
   readonly retry?: boolean;
 }
 
@@ -79,7 +80,7 @@ export class Job<T = unknown> {
   /** Ends this attempt. The job is retried, or becomes a dead letter if this was its last attempt. */
   async fail(error: unknown, options: FailOptions = {}): Promise<void> {
     checkOptions(options, failOptions);
-    const { delayMs = 0, retry = true, ...call } = options;
+    const { delayMs = 0, retry = !isPermanent(error), ...call } = options;
     await (retry ? this.#claim.fail(error, delayMs, call) : this.#claim.bury(error, call));
   }
 

@@ -2,22 +2,13 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
-import { atLeast, type Kind } from '../../base/arguments.js';
-import { messageOf } from '../../base/callbacks.js';
 import { wallMs } from '../../base/environment.js';
 import { op } from '../../kv/txn.js';
 import { NUMBER_DIGITS, sortable } from '../shared/sortable.js';
 import type { Space } from '../shared/space.js';
 import { DATA, DEAD, decodeState, dueMsOf, encodeState, type JobState, READY, SCHEDULED } from './stored.js';
 
-const ERROR_CHARS_MAX = 500;
-
-export const attemptLimit: Kind = atLeast(1);
-
 export const stateOf = ({ value }: KeyValue): JobState => decodeState(Buffer.from(value).toString());
-
-/** The text that is stored for a thrown value. */
-export const describeError = (error: unknown): string => messageOf(error).slice(0, ERROR_CHARS_MAX);
 
 /** Makes a job ready, now or after `delayMs`. */
 export function offerOp(space: Space, id: string, state: JobState, delayMs = 0): RequestOpInit {

@@ -15,12 +15,13 @@ import type { Session } from '../../lease/session.js';
 import { Batcher, RULES_UNPACED } from '../shared/batcher.js';
 import { type Commits, commitOnce, sharedCommits } from '../shared/commits.js';
 import type { Space } from '../shared/space.js';
+import { SuspectGate } from '../shared/suspect-gate.js';
 import { Claim } from './claim.js';
 import { type Ids, namingOf } from './ids.js';
 import { offerOp, scheduleOf, stateOf } from './layout.js';
 import { ACTIVE, CLAIM, DATA, encodeState, NAMES, READY, SCHEDULED, WAITING } from './stored.js';
 import { noteClaim } from './successors.js';
-import { admitSuspect, interruptionOf, isSuspect } from './suspects.js';
+import { interruptionOf, isSuspect } from './suspects.js';
 import { promoteDue, recoverAbandoned } from './upkeep.js';
 import { type Expectation, RECHECK_MS, Wakeups } from './wakeups.js';
 
@@ -223,7 +224,7 @@ export class Line {
     waiter.signal.throwIfAborted();
     const claim = () => this.#sendClaim(waiter, job);
     const sent = isSuspect(stateOf(job), this.#attemptsMax)
-      ? admitSuspect(this.#space.environment, claim, (delayMs) => this.#defer(waiter, job, delayMs))
+      ? SuspectGate.of(this.#space.environment).admitJob(claim, (delayMs) => this.#defer(waiter, job, delayMs))
       : claim();
     try {
       return await unlessAborted(sent, waiter.signal);

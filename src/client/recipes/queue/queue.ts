@@ -27,13 +27,14 @@ import { checkAttempt, type StmAttempt } from '../../stm/stm.js';
 import type { Watches } from '../../watch/watch.js';
 import { readerOf } from '../shared/connection-reader.js';
 import { delay } from '../shared/delays.js';
+import { attemptLimit, type RetryDelayOptions, retryDelayOptions } from '../shared/retry-policy.js';
 import { Space } from '../shared/space.js';
 import { Throttle } from '../shared/throttle.js';
 import { concurrency, HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../shared/worker.js';
 import { sweepRegularly } from './id-sweep.js';
 import { Ids } from './ids.js';
 import { Job } from './job.js';
-import { attemptLimit, offerOp, stateOf } from './layout.js';
+import { offerOp, stateOf } from './layout.js';
 import { Line } from './line.js';
 import { type EnqueueOptions, Producer } from './producer.js';
 import {
@@ -49,16 +50,14 @@ import { claimValue, type Handling, runLoops, type Taken, work } from './work.js
 
 export type { EnqueueOptions } from './producer.js';
 
-export interface WorkOptions<T = unknown> extends SyncOptions {
+export interface WorkOptions<T = unknown> extends SyncOptions, RetryDelayOptions {
   /** Stops the worker after its current job. */
   readonly signal?: AbortSignal;
-  /** The longest delay before the first retry. It doubles with each attempt, up to 64 times as much. Default: 1,000. */
-  readonly retryDelayMs?: number;
   /** Called with each error that the handler throws. If it throws itself, `work` rejects. Default: a process warning. */
   readonly onError?: (error: unknown, job: Job<T>) => void;
 }
 
-export interface QueueWorkerOptions<T = unknown> extends WorkerOptions, Pick<WorkOptions, 'retryDelayMs'> {
+export interface QueueWorkerOptions<T = unknown> extends WorkerOptions, RetryDelayOptions {
   /** How many jobs the worker handles at once. A handler that has timed out no longer counts. Default: 1. */
   readonly concurrency?: number;
   /** Called with each error of the handler, and without a job for each that interrupts the worker. Default: a process warning. */
@@ -72,11 +71,11 @@ const jobOptions = {
   attemptsMax: protective(attemptLimit, 'a job that fails runs several times'),
 };
 const enqueueOptions: Fields<EnqueueOptions> = { ...callOptions, ...jobOptions };
-const workOptions: Fields<WorkOptions> = { signal, retryDelayMs: delay, onError: callback, onSync: callback };
+const workOptions: Fields<WorkOptions> = { signal, ...retryDelayOptions, onError: callback, onSync: callback };
 const queueWorkerOptions: Fields<QueueWorkerOptions> = {
   ...workerOptions,
   concurrency,
-  retryDelayMs: delay,
+  ...retryDelayOptions,
   onError: callback,
 };
 

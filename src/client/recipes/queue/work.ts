@@ -6,9 +6,10 @@ import { waitForShared, whenAborted, withEither } from '../../base/cancellation.
 import type { ClientEnvironment } from '../../base/environment.js';
 import { Serial } from '../../base/serial.js';
 import type { Session } from '../../lease/session.js';
-import { RETRY_DELAY_MS_DEFAULT, retryDelayOf } from '../shared/delays.js';
 import { isOutOfSpace, needsSpace, runHandler, waitForSpace } from '../shared/full-store.js';
+import { isPermanent } from '../shared/permanent-error.js';
 import { parsed } from '../shared/reader.js';
+import { delayAfter, type RetryDelayOptions, retryDelaysOf } from '../shared/retry-policy.js';
 import { takeTurn } from '../shared/turns.js';
 import { startHandler } from '../shared/worker.js';
 import type { Claim } from './claim.js';
@@ -20,10 +21,9 @@ const DRAIN_MS_MAX = 10_000;
 /** The places that one worker takes in the line. Each costs two watches, and makes every read of the queue longer. */
 const PLACES_MAX = 64;
 
-export interface Handling<T> {
+export interface Handling<T> extends RetryDelayOptions {
   readonly handler: (job: Job<T>) => unknown;
   readonly onError: (error: unknown, job: Job<T>) => void;
-  readonly retryDelayMs?: number;
   readonly timeoutMs?: number;
   /** Interrupts the running handler. It aborts only after the signal that stops the loop. */
   readonly cutOff?: AbortSignal;
@@ -113,13 +113,17 @@ function unlessInterrupted<T>(claim: Claim, running: Promise<T>, cutOff?: AbortS
 }
 
 /** Ends the claim by the handler's result, unless it has ended. */
-async function conclude<T>(claim: Claim, result: Result<T>, retryDelayMs: number): Promise<void> {
+async function conclude<T>(claim: Claim, result: Result<T>, options: RetryDelayOptions): Promise<void> {
   if (claim.outcome !== undefined) return;
   try {
     // A call that the handler has not awaited, or that has timed out, still says what became of the job.
     if (claim.endAsRequested !== undefined) await claim.endAsRequested();
     else if (result.state === 'returned') await claim.ack({});
-    else await claim.fail(result.error, retryDelayOf(claim.space, result.job.attempt, retryDelayMs), {});
+    else if (isPermanent(result.error)) await claim.bury(result.error, {});
+    else {
+      const delayMs = delayAfter(retryDelaysOf(options), result.job.attempt, claim.space.environment.random());
+      await claim.fail(result.error, delayMs, {});
+    }
   } catch (error) {
     // The handler's own transaction has acknowledged the job, or the session is about to report its loss.
     if (!(error instanceof ClaimLostError)) throw error;
@@ -128,19 +132,19 @@ async function conclude<T>(claim: Claim, result: Result<T>, retryDelayMs: number
 
 /** Ends the claim, and reports the handler's error. A job that has failed for lack of space stays claimed until there is some. */
 async function end<T>({ handling, taking }: Loop<T>, claim: Claim, result: Result<T>): Promise<void> {
-  const { onError, retryDelayMs = RETRY_DELAY_MS_DEFAULT } = handling;
-  if (result.state === 'returned') return conclude(claim, result, retryDelayMs);
+  const { onError } = handling;
+  if (result.state === 'returned') return conclude(claim, result, handling);
   const report = (): void => warnIfRejected('onError', onError(result.error, result.job));
   const isUndecided = claim.outcome === undefined && claim.endAsRequested === undefined;
-  const waitsForSpace = isUndecided && needsSpace(result.error);
-  if (!waitsForSpace) return conclude(claim, result, retryDelayMs).finally(report);
+  const waitsForSpace = isUndecided && !isPermanent(result.error) && needsSpace(result.error);
+  if (!waitsForSpace) return conclude(claim, result, handling).finally(report);
   try {
     report();
     await waitForSpace(claim.space, taking);
     if (taking.aborted) await claim.interrupt();
   } finally {
     // If `onError` throws, the job would otherwise stay claimed for as long as the caller's session lasts.
-    await conclude(claim, result, retryDelayMs);
+    await conclude(claim, result, handling);
   }
 }
 

@@ -17,11 +17,12 @@ import { internalsOf } from '../../stm/internals.js';
 import type { StmAttempt } from '../../stm/stm.js';
 import { NoSelfConflict } from '../../stm/writes-beside.js';
 import type { Job } from '../queue/job.js';
-import { describeError } from '../queue/layout.js';
 import { repeatsLastAttempt } from '../queue/suspects.js';
-import { retryDelayOf } from '../shared/delays.js';
 import { needsSpace, runHandler, waitForSpace } from '../shared/full-store.js';
+import { isPermanent } from '../shared/permanent-error.js';
+import { delayAfter, type RetryPolicy } from '../shared/retry-policy.js';
 import { recordOf, type Space } from '../shared/space.js';
+import { describeError, ERROR_CHARS_MAX } from '../shared/stored-error.js';
 import { takeTurn } from '../shared/turns.js';
 import { startHandler } from '../shared/worker.js';
 import { doubtPrefix, interruptionOf, leftInDoubt, NO_DOUBT_PREFIX, withoutPrefix } from './doubt.js';
@@ -65,8 +66,8 @@ export interface SagaContext<Input = unknown> {
 export interface SagaStep<Input = unknown> {
   readonly name: string;
   /**
-   * If it throws, it is retried. Its result is stored as JSON under the step's name. Parts that cannot be stored, such as
-   * bytes, a Date or an HTTP response, are dropped, and later steps and compensations that read them throw.
+   * If it throws, it is retried, except after a PermanentError. Its result is stored as JSON under the step's name. Parts that
+   * cannot be stored, such as bytes, a Date or an HTTP response, are dropped, and later steps and compensations that read them throw.
    */
   readonly run: (step: SagaContext<Input>) => unknown;
   /** Undoes the step after a later one has failed. */
@@ -80,10 +81,8 @@ export interface SagaStep<Input = unknown> {
   readonly compensateOnFailure?: boolean;
 }
 
-export interface Definition<Input> {
+export interface Definition<Input> extends RetryPolicy {
   readonly steps: ReadonlyMap<string, SagaStep<Input>>;
-  readonly attemptsMax: number;
-  readonly retryDelayMs: number;
   /** The worker's limit for each call of a step or a compensation. */
   readonly timeoutMs?: number | undefined;
 }
@@ -130,14 +129,9 @@ function abortingOnFailure<T>(signal: AbortSignal, action: (signal: AbortSignal)
   );
 }
 
-/** Like `describeError`, but it also takes a value that throws when it is inspected. The doubt must still be stored. */
-function describe(error: unknown): string {
-  try {
-    return describeError(error);
-  } catch {
-    return 'the step has thrown a value that cannot be read';
-  }
-}
+/** The error of a job. It fits the queue's limit, which would otherwise cut off the last cause. */
+const prefixed = (prefix: string, error: unknown): string =>
+  prefix + describeError(error, ERROR_CHARS_MAX - prefix.length);
 
 function ignoreLostClaim(error: unknown): void {
   if (!(error instanceof ClaimLostError)) throw error;
@@ -219,7 +213,7 @@ export class Runner<Input> {
       progress = await this.#load();
     } catch (error) {
       // The job keeps its error, which may hold the doubt of a step.
-      await this.#fail(job.lastError ?? NO_DOUBT_PREFIX + describe(error), this.#delayAfter(job.attempt));
+      await this.#fail(job.lastError ?? prefixed(NO_DOUBT_PREFIX, error), this.#delayAfter(job.attempt));
       return report(error);
     }
     while (progress !== undefined && isActive(progress) && progress.job === job.id) {
@@ -267,7 +261,7 @@ export class Runner<Input> {
       // A commit that timed out may still be applied. Ending the claim fences it, and the next claim reads the record.
       // If `onError` has thrown, the queue would end the claim with that error, which drops the doubt.
       if (mayRelease && stop?.aborted) await job.release().catch(ignoreLostClaim);
-      else await this.#fail(prefix + describe(error), this.#delayAfter(attempt));
+      else await this.#fail(prefixed(prefix, error), this.#delayAfter(attempt));
     }
     if (!waitsForSpace) report(error);
   }
@@ -288,8 +282,8 @@ export class Runner<Input> {
   }
 
   #delayAfter(attempt: number): number {
-    const { attemptsMax, retryDelayMs } = this.#definition;
-    return attempt === attemptsMax ? 0 : retryDelayOf(this.#space, attempt, retryDelayMs);
+    const policy = this.#definition;
+    return attempt === policy.attemptsMax ? 0 : delayAfter(policy, attempt, this.#space.environment.random());
   }
 
   async #fail(error: string, delayMs: number): Promise<void> {
@@ -338,13 +332,19 @@ export class Runner<Input> {
         return afterSuccess(progress, call.returned);
       });
     } catch (error) {
-      if (error instanceof Aborted) return giveUp(describe(error), call.isInDoubt || call.mayHaveEffect);
+      if (error instanceof Aborted) return giveUp(describeError(error), call.isInDoubt || call.mayHaveEffect);
+      if (isPermanent(error)) {
+        // Unlike `abort`, it does not say that the call has had no effect.
+        const next = await giveUp(describeError(error), true);
+        report(error);
+        return next;
+      }
       if (error instanceof WroteBesideError) {
         // Each further attempt would repeat the write.
         call.isInDoubt = true;
         // That write has taken effect, whatever the step declares of its failures. Only a compensation can undo it.
         const declared = step.compensateOnFailure === true ? step : { name, run: step.run };
-        const next = await this.#record(afterLastAttempt(progress, declared, describe(error), true));
+        const next = await this.#record(afterLastAttempt(progress, declared, describeError(error), true));
         report(error);
         return next;
       }

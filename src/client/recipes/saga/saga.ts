@@ -28,10 +28,9 @@ import type { Session } from '../../lease/session.js';
 import { checkAttempt, type StmAttempt } from '../../stm/stm.js';
 import type { Watches } from '../../watch/watch.js';
 import type { Job } from '../queue/job.js';
-import { attemptLimit } from '../queue/layout.js';
 import { Queue } from '../queue/queue.js';
 import { ATTEMPTS_MAX_DEFAULT } from '../queue/stored.js';
-import { delay, RETRY_DELAY_MS_DEFAULT } from '../shared/delays.js';
+import { type RetryOptions, retryOptions, retryPolicyOf } from '../shared/retry-policy.js';
 import { Space } from '../shared/space.js';
 import {
   concurrency,
@@ -44,12 +43,8 @@ import { noteStart, takeFreeId } from './free-id.js';
 import { recordKey, runOps, SagaRecords } from './records.js';
 import { type Definition, Runner, type SagaStep } from './runner.js';
 
-export interface SagaOptions {
-  /** How often each step and each compensation is tried. A lost session counts as an attempt. Default: 5. */
-  readonly attemptsMax?: number;
-  /** The longest delay before the first retry. It doubles with each attempt, up to 64 times as much. Default: 1,000. */
-  readonly retryDelayMs?: number;
-}
+/** They apply to each step and each compensation. A lost session counts as an attempt. */
+export interface SagaOptions extends RetryOptions {}
 
 export interface SagaWorkOptions extends SyncOptions {
   /** Stops the worker after its current step. Another worker continues the saga. */
@@ -86,7 +81,7 @@ export class Sagas {
   define<Input = unknown>(name: string, steps: readonly SagaStep<Input>[], options: SagaOptions = {}): Saga<Input> {
     const space = new Space(this.#connection, this.#watch, name);
     check('steps', steps, { takes: 'an array of steps', accepts: (value) => Array.isArray(value) && value.length > 0 });
-    checkOptions(options, { attemptsMax: attemptLimit, retryDelayMs: delay });
+    checkOptions(options, retryOptions);
     const byName = new Map<string, SagaStep<Input>>();
     for (const [i, step] of steps.entries()) {
       checkOptions(step, stepFields, `steps[${i}]`);
@@ -95,8 +90,7 @@ export class Sagas {
       check(`steps[${i}].name`, step.name, { takes: 'a name that no other step has', accepts: isNew });
       byName.set(step.name, step);
     }
-    const { attemptsMax = ATTEMPTS_MAX_DEFAULT, retryDelayMs = RETRY_DELAY_MS_DEFAULT } = options;
-    return new Saga(space, { steps: byName, attemptsMax, retryDelayMs });
+    return new Saga(space, { steps: byName, ...retryPolicyOf(options, { attemptsMax: ATTEMPTS_MAX_DEFAULT }) });
   }
 
   /** The sagas under `<name>/`, for a program that does not start or run them. It sends no request. */

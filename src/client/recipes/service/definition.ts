@@ -4,8 +4,10 @@ import { callback, check, checkOptions, type Kind, keySegment, record } from '..
 import type { AttemptCollection } from '../../collection/attempt.js';
 import { type ReplaceOptions, type Schema, schemaKind } from '../../collection/codec.js';
 import type { StmAttempt } from '../../stm/stm.js';
+import { type RetryOptions, type RetryPolicy, retryOptions } from '../shared/retry-policy.js';
 import type { CellCollection } from './method/state.js';
 import type { CellView } from './reads/view.js';
+import { sendPolicyOf } from './stored/failures.js';
 
 export type Schemas = Readonly<Record<string, Schema>>;
 export type Output<S extends Schema> = NonNullable<S['~standard']['types']>['output'];
@@ -103,7 +105,7 @@ export interface ServiceDefinition<
   Stored extends Schemas = Schemas,
   M = Methods<State, Stored>,
   Q = unknown,
-> {
+> extends RetryOptions {
   /** The collections that the owner keeps in memory while the cell is in use, each with a schema or `typed<T>()`. */
   readonly state?: State;
   /** The collections that may grow without limit. Methods read them by ID, with one request for each read. */
@@ -123,6 +125,8 @@ const nameExcept = (...reserved: string[]): Kind => ({
 });
 
 export interface Definition {
+  /** That of sends and timers. */
+  readonly retryPolicy: RetryPolicy;
   readonly state: ReadonlyMap<string, Schema>;
   readonly stored: ReadonlyMap<string, Schema>;
   readonly methods: ReadonlyMap<string, (context: object, input: unknown) => unknown>;
@@ -141,19 +145,26 @@ function checked<T>(field: string, given: object, names: Kind, values: Kind): Ma
 }
 
 /** Throws TypeError for an invalid definition. */
-export function parseDefinition(definition: {
-  state?: object;
-  stored?: object;
-  methods: object;
-  queries?: object;
-}): Definition {
-  checkOptions(definition, { state: record, stored: record, methods: record, queries: record }, 'definition');
+export function parseDefinition(
+  definition: RetryOptions & {
+    state?: object;
+    stored?: object;
+    methods: object;
+    queries?: object;
+  },
+): Definition {
+  checkOptions(
+    definition,
+    { state: record, stored: record, methods: record, queries: record, ...retryOptions },
+    'definition',
+  );
   const { state = {}, stored = {}, methods, queries = {} } = definition;
   // An object with `then` would be taken for a promise.
   const reserved = ['then', 'cell', 'token', 'tx', 'signal'];
   const functions = checked<() => unknown>('methods', methods, nameExcept('then'), callback);
   const reading = checked<() => unknown>('queries', queries, nameExcept('then', ...functions.keys()), callback);
   return {
+    retryPolicy: sendPolicyOf(definition),
     state: checked('state', state, nameExcept(...reserved), schemaKind),
     stored: checked('stored', stored, nameExcept(...reserved, ...Object.keys(state)), schemaKind),
     methods: new Map([...functions].map(([name, method]) => [name, method.bind(methods)])),

@@ -254,7 +254,7 @@ export class Cell implements Resident, Gatherer {
       // The next owner may have completed it, before this worker has learned of its loss.
       if (watch.hasLostLane && call.source.kind === 'call') return;
     }
-    if (call.kind !== 'call' && answer?.error !== undefined) serving.reportBug(answer.error, cell, call.method, true);
+    if (call.kind !== 'call' && answer?.error !== undefined) serving.reportBug(answer.error, cell, call);
     if (answer?.isDeadLetter === true) serving.warnOfDeadLetter(call, cell);
     // Withdrawn calls count too. Otherwise a lane with a slow method would seem to have little load.
     resource.countLoad();

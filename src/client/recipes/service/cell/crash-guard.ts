@@ -1,8 +1,8 @@
 // Keeps a call that crashes its process from crashing one owner of its cell after another.
 //
 // An owner counts an attempt in the store before it runs a call that it has inherited. The first such attempt runs with a few
-// other calls, because most owners end for other reasons. After that the call is a suspect: it runs alone in its cell, and a
-// process runs one suspect at a time. If that owner ends too, the call fails.
+// other calls, because most owners end for other reasons. After that the call is a suspect: it runs alone in its cell, and must
+// pass shared/suspect-gate.ts. If that owner ends too, the call fails.
 //
 // The counts never decide whether a call has taken effect. Only its result does.
 
@@ -11,10 +11,10 @@ import { serviceErrors } from '../../../../errors/service.js';
 import { waitForShared } from '../../../base/cancellation.js';
 import type { ClientEnvironment } from '../../../base/environment.js';
 import { WRITES_PER_TXN_MAX } from '../../../base/limits.js';
-import { Serial } from '../../../base/serial.js';
 import { hadNoEffect, isTransient } from '../../../base/timing.js';
 import type { CallOptions } from '../../../connection/options.js';
 import { op, when } from '../../../kv/txn.js';
+import { SuspectGate } from '../../shared/suspect-gate.js';
 import type { Entry } from '../stored/entry.js';
 import type { CellKeys } from '../stored/keys.js';
 import { objectOf, RESULT_SECONDS } from '../stored/results.js';
@@ -41,9 +41,6 @@ const REMEMBERED_MS = RESULT_SECONDS * 1_000;
  * - `crashing`: it must fail without a run.
  */
 export type Standing = 'admitted' | 'inherited' | 'suspect' | 'crashing';
-
-/** The clients of a process share one environment. */
-const suspectsByProcess = new WeakMap<ClientEnvironment, Serial>();
 
 /**
  * `METHOD/ID`. A caller may have withdrawn a crashing call, and repeated it, before the next owner starts. The name of a timer is
@@ -108,7 +105,6 @@ export class CrashGuard {
 
   /** Counts the attempt of a suspect, and calls `commit`, while the process runs no other suspect. */
   runAlone<T>(suspect: Call, commit: () => Promise<T>): Promise<T> {
-    const suspects = suspectsByProcess.getOrInsertComputed(this.#environment, (environment) => new Serial(environment));
     const run = async (): Promise<T> => {
       await this.#count([suspect]);
       return commit();
@@ -116,7 +112,7 @@ export class CrashGuard {
     const { watch, places } = this.#lane;
     // The suspects may have all places of the lane.
     const takePlaceBack = places.lend();
-    return suspects.run({ signal: watch.signal }, run).finally(takePlaceBack);
+    return SuspectGate.of(this.#environment).runCall(watch.signal, run).finally(takePlaceBack);
   }
 
   /** The process has survived the suspect, so a later owner must not hold this attempt against its ID. It never rejects. */

@@ -343,7 +343,7 @@ export class Batch implements RunningCell, CommitSource {
     if (hasTimedOut) this.#endMs = Number.NEGATIVE_INFINITY;
     if (call.kind === 'call') {
       // The cell reports every error of a send, once it is stored.
-      serving.reportBug(error, this.memory.keys.cell, call.method);
+      serving.reportBug(error, this.memory.keys.cell, call);
     } else if (
       run.outage !== undefined ||
       ((hasTimedOut || isTransient(error)) && !(await watch.isStoreResponsive()))

@@ -110,7 +110,8 @@ export class Receipt {
     const mayRetry = precedent.kind === 'none' && record.malformed === undefined && !isCrashError(answer.error);
     const revision = kind === 'send' ? arrival.revision : entry.modRevision;
     const made = record.made ?? stampOf(revision, record.order ?? lane.serving.nextOrder(), '');
-    const next = afterFailure(lane.serving.connection.environment, { ...record, made }, answer.error, mayRetry);
+    const { connection, retryPolicy } = lane.serving;
+    const next = afterFailure(connection.environment, { ...record, made }, answer.error, mayRetry, retryPolicy);
     const isDeadLetter = next.dueMs === undefined;
     const live = kind === 'timer' ? textOfName(this.#name) : memory.keys.retries + name;
     const dead = `${memory.keys.dead}${kind === 'timer' ? `timers/${id}` : `sends/${name}`}`;

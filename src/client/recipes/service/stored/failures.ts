@@ -1,16 +1,20 @@
 // What a failure makes of a send or a timer.
 
 import { errors, isQuotaFull } from '../../../../errors.js';
-import { messageOf } from '../../../base/callbacks.js';
 import { type ClientEnvironment, wallMs } from '../../../base/environment.js';
-import { backoffMs } from '../../../base/timing.js';
+import { isPermanent } from '../../shared/permanent-error.js';
+import { delayAfter, type RetryOptions, type RetryPolicy, retryPolicyOf } from '../../shared/retry-policy.js';
+import { describeError } from '../../shared/stored-error.js';
 import type { SendRecord } from './sends.js';
 
-/** With these delays, the last attempt comes 8 to 17 minutes after the first, which outlasts a rolling deploy. */
+/** With these defaults, the last attempt comes 8 to 17 minutes after the first, which outlasts a rolling deploy. */
 export const SEND_ATTEMPTS_MAX = 12;
-const RETRY_MS_MIN = 1_000;
-const RETRY_MS_MAX = 256_000;
-const ERROR_CHARS_MAX = 300;
+const DELAY_GROWTH_MAX = 256;
+/** The attempts in a full store have no limit, so a policy without pauses must not repeat them at once. */
+const FULL_STORE_DELAY_MS_MIN = 500;
+
+export const sendPolicyOf = (options: RetryOptions): RetryPolicy =>
+  retryPolicyOf(options, { attemptsMax: SEND_ATTEMPTS_MAX, growthMax: DELAY_GROWTH_MAX });
 
 /** The record of a send or a timer whose attempt has failed with `error`. That of a dead letter has no `dueMs`. */
 export function afterFailure(
@@ -18,12 +22,14 @@ export function afterFailure(
   record: SendRecord,
   error: unknown,
   mayRetry: boolean,
+  policy: RetryPolicy,
 ): SendRecord {
+  const { attemptsMax } = policy;
   // A full store is not the fault of the send, which keeps its last attempt until there is space again.
   const isFull = isQuotaFull(error) || errors.noSpace.is(error);
-  const failures = Math.min((record.failures ?? 0) + 1, isFull ? SEND_ATTEMPTS_MAX - 1 : Number.POSITIVE_INFINITY);
-  const noted = { ...record, failures, error: messageOf(error).slice(0, ERROR_CHARS_MAX) };
-  if (!mayRetry || failures >= SEND_ATTEMPTS_MAX) return { ...noted, dueMs: undefined };
-  const delayMs = backoffMs(environment, failures - 1, RETRY_MS_MIN, RETRY_MS_MAX);
+  const failures = Math.min((record.failures ?? 0) + 1, isFull ? attemptsMax - 1 : Number.POSITIVE_INFINITY);
+  const noted = { ...record, failures, error: describeError(error) };
+  if (!mayRetry || isPermanent(error) || failures >= attemptsMax) return { ...noted, dueMs: undefined };
+  const delayMs = Math.max(delayAfter(policy, failures, environment.random()), isFull ? FULL_STORE_DELAY_MS_MIN : 0);
   return { ...noted, dueMs: Math.ceil(wallMs(environment) + delayMs) };
 }

@@ -7,6 +7,7 @@ import { jsonOf } from '../../../base/bytes.js';
 import { messageOf } from '../../../base/callbacks.js';
 import { storable } from '../../../base/storable.js';
 import { isTransient } from '../../../base/timing.js';
+import { type ErrorSummary, propertyOf, summaryOf } from '../../shared/stored-error.js';
 
 /** How long a result is kept, and so how long a repeated call gets it instead of running again. */
 export const RESULT_SECONDS = 300;
@@ -28,15 +29,21 @@ export interface Request {
   readonly signal: AbortSignal | undefined;
 }
 
-/** A method has thrown, and changed nothing. This error has the `name`, `message` and `code` of what it threw, and the start of its stack. */
+/**
+ * A method has thrown, and changed nothing. This error has the `name`, `message` and `code` of what it threw, and the start of its
+ * stack. Its `cause` is a MethodError too, with the `name`, `message` and `code` of the original cause.
+ */
 export class MethodError extends Error {
   readonly code: string | number | undefined;
+  /** The first three errors of an AggregateError. */
+  declare readonly errors?: readonly MethodError[];
 
   /** @internal */
-  constructor(name: string, message: string, code: string | number | undefined) {
-    super(message);
+  constructor({ name, message, code, cause, errors }: ErrorSummary) {
+    super(message, cause && { cause: new MethodError(cause) });
     this.name = name;
     this.code = code;
+    if (errors !== undefined) this.errors = errors.map((one) => new MethodError(one));
   }
 }
 
@@ -44,17 +51,17 @@ const CRASHES_OWNER = 'HEXKEEP_CRASHES_OWNER';
 
 /** It is the method's own error, which a router does not repeat on yet another worker. */
 export const crashError = (cell: string, method: string): Error =>
-  new MethodError(
-    'Error',
-    `the owners of ${JSON.stringify(cell)} keep ending or losing their sessions while they run this call of ${JSON.stringify(method)}, so it was given up: look for an unhandled rejection or an endless loop`,
-    CRASHES_OWNER,
-  );
+  new MethodError({
+    name: 'Error',
+    message: `the owners of ${JSON.stringify(cell)} keep ending or losing their sessions while they run this call of ${JSON.stringify(method)}, so it was given up: look for an unhandled rejection or an endless loop`,
+    code: CRASHES_OWNER,
+  });
 
 export const isCrashError = (error: unknown): boolean => error instanceof MethodError && error.code === CRASHES_OWNER;
 
 export interface Result {
   readonly value?: unknown;
-  readonly error?: { name: string; message: string; code?: string | number; retryable?: boolean; stack?: string };
+  readonly error?: ErrorSummary & { readonly retryable?: boolean; readonly stack?: string };
   /** A caller has given up, which says nothing to other callers with the same ID. */
   readonly withdrawn?: boolean;
 }
@@ -85,8 +92,8 @@ export const encodeValue = (value: unknown): Uint8Array =>
 
 /** The innermost frames of an error of the program. */
 function framesOf(thrown: unknown): string | undefined {
-  const { stack } = Object(thrown) as { stack?: unknown };
-  if (typeof stack !== 'string' || thrown instanceof RpcError || thrown instanceof MethodError) return undefined;
+  const stack = propertyOf(thrown, 'stack');
+  if (typeof stack !== 'string' || thrown instanceof MethodError) return undefined;
   const start = stack.search(/^ +at /m);
   if (start < 0) return undefined;
   const end = `${stack}\n`.lastIndexOf('\n', start + STACK_CHARS_MAX);
@@ -97,14 +104,12 @@ function framesOf(thrown: unknown): string | undefined {
 export const START_OF_FAILURE = '{"error":';
 
 export function encodeError(thrown: unknown, withdrawn?: true): Uint8Array {
-  const { name, code } = Object(thrown) as { name?: unknown; code?: unknown };
-  const error = {
-    name: typeof name === 'string' ? name : 'Error',
-    message: messageOf(thrown).slice(0, MESSAGE_CHARS_MAX),
-    code: typeof code === 'string' || typeof code === 'number' ? code : undefined,
-    retryable: thrown instanceof RpcError ? isTransient(thrown) : undefined,
-    stack: framesOf(thrown),
-  };
+  const summary = summaryOf(thrown, messageOf(thrown).slice(0, MESSAGE_CHARS_MAX));
+  const { name, message, code } = summary;
+  const error =
+    thrown instanceof RpcError
+      ? { name, message, code, retryable: isTransient(thrown) }
+      : { ...summary, stack: framesOf(thrown) };
   return Buffer.from(JSON.stringify({ error, withdrawn }));
 }
 
@@ -115,7 +120,8 @@ export function decodeResult(bytes: Uint8Array): unknown {
   if (!result.error) return result.value;
   const { name, message, code, retryable, stack } = result.error;
   if (retryable !== undefined) throw recognise(serviceErrors.stored(code as Code, message, retryable));
-  const error = new MethodError(name, message, code);
+  // The stored causes are bounded again, because any program may have written them.
+  const error = new MethodError(summaryOf(result.error, message));
   if (typeof stack === 'string')
     error.stack = `${name}: ${message}\n${stack}\n${framesOf({ stack: error.stack }) ?? ''}`;
   throw error;

@@ -19,7 +19,7 @@ import type { Memory } from '../reads/memory.js';
 import type { SharedGroup } from '../shared-group.js';
 import type { CellKeys } from '../stored/keys.js';
 import { Budget, MEMORY_BYTES_DEFAULT } from './budget.js';
-import { bugReporter, deadLetterWarner } from './bugs.js';
+import { bugReporter, deadLetterWarner, type FailedCall } from './bugs.js';
 import { Gathering } from './gathering.js';
 import { type Lane, serveLane } from './lane.js';
 import { namesOf, refuseOtherService } from './one-service.js';
@@ -31,13 +31,18 @@ import { CellWorker } from './worker.js';
  * The options of `join`, with production defaults. The `name` is the host name and process ID. The `session` is `guarded`, with a
  * TTL of 10 seconds and, except on etcd, a `graceMs` of 250. The resources are the service's 64 lanes.
  */
-export interface ServeOptions extends Partial<Omit<JoinOptions, 'prepare'>> {
+export interface ServeOptions extends Partial<Omit<JoinOptions, 'prepare' | 'onError'>> {
   /** A call whose runs take longer in total fails, and the cell's other calls continue. Default: 5,000. */
   readonly timeoutMs?: number;
   /** The estimated heap that cells may take. Beyond it, the least recently used ones are unloaded. Default: 64 MiB. */
   readonly memoryBytes?: number;
   /** Called for each call that ends in this worker, with its wait, runs and error. It suits metrics and logs. */
   readonly onCall?: (call: FinishedCall) => void;
+  /**
+   * Called with each error of a send or a timer, and each TypeError or ReferenceError of a call, and with what has failed. The
+   * worker's own errors come without `call`. Default: a process warning.
+   */
+  readonly onError?: (error: unknown, call?: FailedCall) => void;
 }
 
 const GRACE_MS = 250;
@@ -74,7 +79,8 @@ function servingOf(
   options: ServeOptions,
 ): Serving {
   const { timeoutMs = METHOD_TIMEOUT_MS_DEFAULT, memoryBytes = MEMORY_BYTES_DEFAULT, onCall, onError } = options;
-  const report = reporterOf(`the service worker ${JSON.stringify(name)}`, onError);
+  const subject = `the service worker ${JSON.stringify(name)}`;
+  const report = reporterOf(subject, onError);
   let order = 0;
   return {
     ...group,
@@ -88,7 +94,7 @@ function servingOf(
     recent: (keys) => recentState(group, lanes.get(keys.lane.lane), keys),
     nextOrder: () => order++,
     report,
-    reportBug: bugReporter(onError && report),
+    reportBug: bugReporter(subject, onError),
     warnOfDeadLetter: deadLetterWarner(group),
     onCall: onCall && ((call) => callSafely('onCall', () => onCall(call))),
   };
