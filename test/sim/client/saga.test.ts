@@ -125,7 +125,8 @@ it('is stuck rather than skip a step that is no longer defined', () =>
     const status = await finish(client.saga.define('b', [logged([], 'new')], { attemptsMax: 1 }), session);
     expect(status).toMatchObject({
       state: 'stuck',
-      error: 'this process has no definition of the step "old": define the saga with the same steps in every process',
+      error:
+        'this process has no definition of the step "old": define the saga with the same steps in every process [FailedPrecondition]',
     });
   }));
 
