@@ -37,7 +37,7 @@ const SECTIONS = {
   'Cell services': [
     'Service ServiceDefinition MethodContext MethodTools Send Timers QueryContext CellState CellCollection',
     'CellViews CellView CellValues CellClient CellSender ServiceCallOptions',
-    'ServeOptions SendStatus FinishedCall CellWorker MethodError',
+    'ServeOptions SendStatus FinishedCall FailedCall CellWorker MethodError',
   ],
   'Ownership of resources': [
     'Ownership OwnershipGroup ResourceSpec JoinOptions OwnershipWorker OwnedResource',
@@ -46,7 +46,7 @@ const SECTIONS = {
   ],
   'Work queues': [
     'Queues Queue EnqueueOptions WorkOptions QueueWorkerOptions Job FailOptions DeadLetter QueueCounts QueueStatus',
-    'RecipeWorker WorkerOptions',
+    'RecipeWorker WorkerOptions RetryOptions RetryDelayOptions PermanentError',
   ],
   'Outboxes and sagas': [
     'Outboxes Outbox OutboxWorkerOptions OutboxMessage OutboxBatch OutboxStatus',
