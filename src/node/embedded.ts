@@ -178,8 +178,9 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Skips `ms` milliseconds in one step. Leases that nobody keeps alive lose that much of their TTL, and the keys of expired
+   * Skips `ms` milliseconds. Leases that nobody keeps alive lose that much of their TTL, and the keys of expired
    * ones are deleted when this resolves. For the clients in this process, delayed jobs and the retries of handlers come due.
+   * It stops at each timer and retry of the services that this process serves, until that and its sends have run.
    * Live sessions, timeouts and `Date` are not affected. It needs a quorum.
    */
   async advanceTime(ms: number): Promise<void> {

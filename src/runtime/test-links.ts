@@ -4,8 +4,10 @@
 export interface SkippedTime {
   /** The sum of all skips. */
   readonly skippedMs: number;
-  /** The part of it that was skipped before `revision` was written. */
+  /** How far the clients' time of day was ahead of the real one when `revision` was written. */
   skippedMsBefore(revision: number): number;
+  /** The clients' time of day, which stands still while a skip waits for timers. The clusters of 0.6 lack it. */
+  wallMs?(): number;
   /** Called after each skip. */
   readonly listeners: Set<() => void>;
 }
@@ -16,11 +18,27 @@ export interface LinkedSession {
   gone(): void;
 }
 
+/** A send, or the time at which a cell may have a timer or a retry. */
+export interface WaitingWork {
+  readonly key: string;
+  /** The group and the name of its cell. */
+  readonly cell: string;
+  /** In milliseconds since 1970. It is 0 for a send. */
+  readonly dueMs: number;
+}
+
+export interface LinkedService {
+  /** Reads the first work of each lane at `revision`, or at the newest one if that is 0. */
+  waiting(revision: number): Promise<{ readonly revision: number; readonly work: readonly WaitingWork[] }>;
+}
+
 /** Other releases of the library read this, so fields may only be added. */
 export interface TestLink {
   readonly time: SkippedTime;
   /** The sessions that were opened through these endpoints, including those that have ended. */
   readonly sessions: Set<LinkedSession>;
+  /** The services that workers serve through these endpoints. The clusters of 0.6 lack it. */
+  readonly services?: Set<LinkedService>;
 }
 
 const LINKS = Symbol.for('hexkeep.testLinks');

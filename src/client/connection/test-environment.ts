@@ -36,7 +36,8 @@ export function testEnvironmentFor(endpoints: readonly { readonly address: strin
   if (testLink === undefined) return undefined;
   if (!environments.has(testLink)) {
     const { time } = testLink;
-    const plain = { ...grpcEnvironment, testLink, wallMs: () => grpcEnvironment.wallMs() + time.skippedMs };
+    const wallMs = (): number => time.wallMs?.() ?? grpcEnvironment.wallMs() + time.skippedMs;
+    const plain = { ...grpcEnvironment, testLink, wallMs };
     environments.set(testLink, { ...plain, skippable: { ...plain, ...skippableClock(time) } });
   }
   return environments.get(testLink);

@@ -25,6 +25,7 @@ import { type Lane, serveLane } from './lane.js';
 import { namesOf, refuseOtherService } from './one-service.js';
 import { CallReporter, type Waiting } from './reporter.js';
 import type { Serving } from './serving.js';
+import { linkToTestCluster } from './test-link.js';
 import { CellWorker } from './worker.js';
 
 /**
@@ -136,6 +137,7 @@ export async function serve(group: SharedGroup, definition: Definition, options:
     service: names,
     onJoined: (context, signal) => {
       void serving.reporter.publish(context, signal);
+      linkToTestCluster(group, signal);
       if (sessions++ > 0) void prepareAgain(signal);
     },
   });
