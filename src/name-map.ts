@@ -16,12 +16,14 @@ function computeHash(name: string): number {
     hash = mix(hash ^ low ^ (name.charCodeAt(at + 2) << 16) ^ (name.charCodeAt(at + 3) << 24));
   }
   for (; at < length; at++) hash = mix(hash ^ name.charCodeAt(at));
-  return mix(hash);
+  return hash;
 }
 
 function mix(value: number): number {
-  const product = Math.imul(value, 0x85ebca6b);
-  return product ^ (product >>> 15);
+  // After one round, the next four characters could cancel a difference.
+  const first = Math.imul(value, 0x85ebca6b);
+  const second = Math.imul(first ^ (first >>> 15), 0xc2b2ae35);
+  return second ^ (second >>> 13);
 }
 
 /** One name is usually looked up in several places in a row. */

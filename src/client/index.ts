@@ -125,9 +125,9 @@ export { SagaRecords } from './recipes/saga/records.js';
 export type { SagaContext, SagaStep } from './recipes/saga/runner.js';
 export { Saga, type SagaOptions, Sagas, type SagaWorkerOptions, type SagaWorkOptions } from './recipes/saga/saga.js';
 export type { SagaSummary } from './recipes/saga/status.js';
-export type { SendStatus } from './recipes/service/caller/dead-letters.js';
 export type { ServiceCallOptions } from './recipes/service/caller/request.js';
 export type { FinishedCall } from './recipes/service/cell/call.js';
+export type { SendStatus } from './recipes/service/control/sends.js';
 export type {
   CellState,
   CellValues,
@@ -136,13 +136,17 @@ export type {
   MethodTools,
   QueryContext,
   Send,
+  ServiceChanges,
   ServiceDefinition,
   Timers,
 } from './recipes/service/definition.js';
+export type { Change, MethodChange } from './recipes/service/deploy/changes.js';
+export type { DeployCheck, DeployFinding } from './recipes/service/deploy/check.js';
 export { CellCollection } from './recipes/service/method/state.js';
 export { CellView } from './recipes/service/reads/view.js';
 export { type CellClient, type CellSender, type ServeOptions, Service } from './recipes/service/service.js';
 export { MethodError } from './recipes/service/stored/results.js';
+export type { TimerRepeat, TimerTime } from './recipes/service/stored/timer-times.js';
 export type { FailedCall } from './recipes/service/worker/bugs.js';
 export { CellWorker } from './recipes/service/worker/worker.js';
 export { PermanentError } from './recipes/shared/permanent-error.js';

@@ -57,6 +57,18 @@ export const serviceErrors = {
       Code.failedPrecondition,
       `the group already has another service, with ${serviceNames.join(', ')}, on the worker ${quoted(worker)}: use another group, or keep one of those names if this is its next version`,
     ),
+  harmfulDeploy: (obstacles: readonly string[]): RpcError =>
+    new RpcError(Code.failedPrecondition, `this definition of the service cannot be served: ${obstacles.join('; ')}`),
+  stillServed: (group: string, worker: string): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `the service ${quoted(group)} still has the worker ${quoted(worker)}: stop all its workers first`,
+    ),
+  noService: (group: string): RpcError =>
+    new RpcError(Code.failedPrecondition, `the group ${quoted(group)} has resources, but no service`),
+  /** `mismatch` says which versions the input and the owner have. */
+  inputOfOtherVersion: (cell: string, mismatch: string): RpcError =>
+    new RpcError(Code.failedPrecondition, `the owner of ${quoted(cell)} cannot run the call, because ${mismatch}`),
   tooManyConflicts: (method: string, cell: string, conflicts: number, key: string | undefined): RpcError =>
     new RpcError(
       Code.aborted,

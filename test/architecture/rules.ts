@@ -84,6 +84,7 @@ const LAYER_MODULES: Readonly<Record<string, ReadonlySet<string>>> = {
   proto: new Set(['long', 'protobufjs/minimal.js']),
   client: new Set([
     '@grpc/grpc-js',
+    'croner',
     'node:async_hooks',
     'node:crypto',
     'node:events',

@@ -10,7 +10,7 @@ import { checkAttempt, internalsOf } from '../stm/internals.js';
 import { putOptions, type StmAttempt } from '../stm/stm.js';
 import { type Completion, PendingPuts } from './attempt-puts.js';
 import { type Codec, type ReplaceOptions, replaceOptions } from './codec.js';
-import { storedBytes, unwrap } from './decoded.js';
+import { unwrap } from './decoded.js';
 
 const attemptPut = { ...putOptions, ...replaceOptions };
 
@@ -113,19 +113,19 @@ export class AttemptCollection<T, Input = T> {
       PendingPuts.of(attempt).add(name, complete);
     };
     if (types.isPromise(own) || typeof replaced === 'function') {
-      putLater(types.isPromise(own) ? input : storedBytes(own), async () => {
+      putLater(types.isPromise(own) ? input : codec.storedBytes(own), async () => {
         // `replaced` may be the previous put. Without an `await` before it, many puts of one key would overflow the stack.
         const put = await own;
         const stored = typeof replaced === 'function' ? await replaced() : replaced;
-        return storedBytes(await codec.merge(id, put, stored));
+        return codec.storedBytes(await codec.merge(id, put, stored));
       });
       // A value that does not fit fails the attempt, also if a later write replaces it.
-      if (types.isPromise(own)) internalsOf(attempt).writes.require(async () => storedBytes(await own));
+      if (types.isPromise(own)) internalsOf(attempt).writes.require(async () => codec.storedBytes(await own));
       return;
     }
     const merged = replaced === undefined ? own : codec.merge(id, own, replaced);
-    if (types.isPromise(merged)) putLater(storedBytes(own), async () => storedBytes(await merged));
-    else attempt.put(key, storedBytes(merged), leaseOptions);
+    if (types.isPromise(merged)) putLater(codec.storedBytes(own), async () => codec.storedBytes(await merged));
+    else attempt.put(key, codec.storedBytes(merged), leaseOptions);
   }
 
   delete(id: string): void {

@@ -16,7 +16,7 @@ import { textOf } from '../base/bytes.js';
 import { messageOf, warnIfRejected } from '../base/callbacks.js';
 import { schemaInput } from '../base/schema-input.js';
 import { jsonText } from '../base/storable.js';
-import { type Decoded, type Encoded, InvalidValueError, type Refuse, storedBytes } from './decoded.js';
+import { type Decoded, type Encoded, InvalidValueError, type Refuse } from './decoded.js';
 import { containsObject } from './json-parts.js';
 import { withUnknownFields } from './merge.js';
 import { type Depth, mayBeNested, separatorOf } from './nesting.js';
@@ -105,6 +105,12 @@ function described(describe: () => string): string {
 const isThenable = (value: unknown): value is PromiseLike<unknown> =>
   typeof (value as Partial<PromiseLike<unknown>> | null)?.then === 'function';
 
+/** Converts between the JSON of a value and the text that is stored for it. Both functions may throw. */
+export interface StoredForm {
+  openText(stored: string): string;
+  sealText(json: string): string;
+}
+
 /** Every read and write of a collection, a cache or a cell's state goes through this class, which decides what fits. */
 export class Codec<T> {
   readonly prefix: string;
@@ -112,6 +118,7 @@ export class Codec<T> {
   /** The collections of a service are `deep`, because no other can be under them. */
   readonly #depth: Depth;
   readonly #separator: string;
+  readonly #form: StoredForm | undefined;
 
   /**
    * Set for the state of a cell. Its owner compares a collection as a whole, which sees only the keys that exist, so each
@@ -119,7 +126,14 @@ export class Codec<T> {
    */
   readonly marksDeletions: boolean;
 
-  constructor(prefix: string, schema: Schema<T, unknown>, depth: Depth = 'deep', marksDeletions = false) {
+  constructor(
+    prefix: string,
+    schema: Schema<T, unknown>,
+    depth: Depth = 'deep',
+    marksDeletions = false,
+    form?: StoredForm,
+  ) {
+    this.#form = form;
     this.marksDeletions = marksDeletions;
     this.prefix = prefix;
     this.#schema = schema;
@@ -129,7 +143,7 @@ export class Codec<T> {
 
   /** @internal */
   with(depth: Depth): Codec<T> {
-    return new Codec(this.prefix, this.#schema, depth, this.marksDeletions);
+    return new Codec(this.prefix, this.#schema, depth, this.marksDeletions, this.#form);
   }
 
   #excludes(id: string): boolean {
@@ -189,7 +203,40 @@ export class Codec<T> {
   }
 
   /** Never throws or rejects. The result is a promise only if the validator is asynchronous. */
-  decode(id: string, json: Uint8Array | string): Decoded<T> | Promise<Decoded<T>> {
+  decode(id: string, stored: Uint8Array | string): Decoded<T> | Promise<Decoded<T>> {
+    let json: string;
+    try {
+      json = this.jsonOf(stored);
+    } catch (cause) {
+      return {
+        error: this.#error(
+          id,
+          described(() => messageOf(cause)),
+          cause,
+        ),
+      };
+    }
+    return this.validate(id, json);
+  }
+
+  /** Throws if a stored value is no text, or has no form that this program reads. */
+  jsonOf(stored: Uint8Array | string): string {
+    const text = typeof stored === 'string' ? stored : textOf(stored);
+    return this.#form?.openText(text) ?? text;
+  }
+
+  /** Returns the bytes to store, or throws the error. */
+  storedBytes({ text, error }: Encoded<unknown>): Buffer {
+    if (error !== undefined) throw error;
+    return this.#sealed(text);
+  }
+
+  #sealed(json: string): Buffer {
+    return Buffer.from(this.#form?.sealText(json) ?? json);
+  }
+
+  /** Like `decode`, for the JSON of a value. */
+  validate(id: string, json: string): Decoded<T> | Promise<Decoded<T>> {
     const failed = (cause: unknown, describe = (): string => messageOf(cause)): Decoded<T> => ({
       error: this.#error(id, described(describe), cause),
     });
@@ -200,7 +247,7 @@ export class Codec<T> {
       return 'value' in result ? { value: result.value } : failed(settled, () => MALFORMED);
     };
     try {
-      const result = this.#schema['~standard'].validate(JSON.parse(typeof json === 'string' ? json : textOf(json)));
+      const result = this.#schema['~standard'].validate(JSON.parse(json));
       return isThenable(result) ? Promise.resolve(result).then(settle).catch(failed) : settle(result);
     } catch (cause) {
       return failed(cause);
@@ -208,8 +255,11 @@ export class Codec<T> {
   }
 
   /** Like `decode`, for a caller that cannot wait. */
-  decodeNow(id: string, json: Uint8Array | string): Decoded<T> {
-    const decoded = this.decode(id, json);
+  decodeNow(id: string, stored: Uint8Array | string): Decoded<T> {
+    return this.#now(id, this.decode(id, stored));
+  }
+
+  #now(id: string, decoded: Decoded<T> | Promise<Decoded<T>>): Decoded<T> {
     return types.isPromise(decoded) ? { error: this.#error(id, NOT_SYNCHRONOUS) } : decoded;
   }
 
@@ -238,10 +288,10 @@ export class Codec<T> {
 
   /** Like `encode` and `merge`, for a caller that cannot wait. Throws InvalidValueError if the put is refused. */
   encodeNow(id: string, value: unknown, stored?: Uint8Array): Uint8Array {
-    if (this.#schema === UNCHECKED) return Buffer.from(jsonText('value', value));
+    if (this.#schema === UNCHECKED) return this.#sealed(jsonText('value', value));
     const run = (steps: Validations<Encoded<unknown>>) =>
-      runValidations(steps, (json) => this.decodeNow(id, json)) as Encoded<unknown>;
-    return storedBytes(run(this.#merging(id, run(storedForm(schemaInput(value), this.#refuserOf(id))), stored)));
+      runValidations(steps, (json) => this.#now(id, this.validate(id, json))) as Encoded<unknown>;
+    return this.storedBytes(run(this.#merging(id, run(storedForm(schemaInput(value), this.#refuserOf(id))), stored)));
   }
 
   #refuserOf(id: string): Refuse {
@@ -250,10 +300,24 @@ export class Codec<T> {
 
   *#merging(id: string, put: Encoded<unknown>, stored: Uint8Array | undefined): Validations<Encoded<unknown>> {
     if (stored === undefined || !isUtf8(stored)) return put;
-    return yield* withUnknownFields(put, textOf(stored), this.#refuserOf(id));
+    let json: string;
+    try {
+      json = this.jsonOf(stored);
+    } catch (cause) {
+      return put.error === undefined
+        ? {
+            error: this.#error(
+              id,
+              described(() => messageOf(cause)),
+              cause,
+            ),
+          }
+        : put;
+    }
+    return yield* withUnknownFields(put, json, this.#refuserOf(id));
   }
 
   #run(id: string, steps: Validations<Encoded<unknown>>): Encoded<T> | Promise<Encoded<T>> {
-    return runValidations(steps, (text) => this.decode(id, text)) as Encoded<T> | Promise<Encoded<T>>;
+    return runValidations(steps, (text) => this.validate(id, text)) as Encoded<T> | Promise<Encoded<T>>;
   }
 }

@@ -18,7 +18,7 @@ import { AttemptCollection, type Gate } from './attempt.js';
 import { CollectionCache } from './cache.js';
 import { CollectionWatcher } from './changes.js';
 import { type Codec, type ReplaceOptions, replaceOptions } from './codec.js';
-import { type Encoded, type InvalidValueError, storedBytes, unwrap } from './decoded.js';
+import { type Encoded, type InvalidValueError, unwrap } from './decoded.js';
 import { DirectPut, UNREADABLE } from './direct-put.js';
 import { followKey } from './follow.js';
 import type { Depth } from './nesting.js';
@@ -104,7 +104,8 @@ export class Collection<T, Input = T> {
     try {
       return { revision: await this.#store(id, input, own, options) };
     } catch (error) {
-      if (!errors.idempotencyKeyReused.is(error) || storedBytes(own).equals(input)) throw error;
+      if (!errors.idempotencyKeyReused.is(error) || own.text === undefined || Buffer.from(own.text).equals(input))
+        throw error;
       // The first call may have generated other defaults. The server recognises the repetition only by the same bytes.
       const { signal, timeoutMs } = options;
       const reading = this.#access.kv.get(key, {
@@ -113,8 +114,9 @@ export class Collection<T, Input = T> {
       });
       const first = await rejectingForChosenId(reading);
       if (first === undefined || (await this.#codec.decode(id, first.value)).error !== undefined) throw error;
-      const text = JSON.stringify(withDefaultsOf(jsonOf(input), jsonOf(storedBytes(own)), jsonOf(first.value)));
-      const { value: output, error: invalid } = await this.#codec.decode(id, text);
+      const earlier: unknown = JSON.parse(this.#codec.jsonOf(first.value));
+      const text = JSON.stringify(withDefaultsOf(jsonOf(input), JSON.parse(own.text), earlier));
+      const { value: output, error: invalid } = await this.#codec.validate(id, text);
       if (invalid !== undefined) throw error;
       return { revision: await this.#store(id, input, { value: output, text }, options) };
     }
@@ -124,10 +126,10 @@ export class Collection<T, Input = T> {
   async #store(id: string, input: Uint8Array, own: Encoded<T>, options: PutOptions & ReplaceOptions): Promise<number> {
     const { connection, kv } = this.#access;
     const { replace, ...ofKey } = options;
-    const [key, bytes] = [this.#codec.keyOf(id), storedBytes(own)];
+    const [key, bytes] = [this.#codec.keyOf(id), this.#codec.storedBytes(own)];
     if (replace !== true && this.#codec.mayKeepFields(input)) {
       const replacing = async (stored: Uint8Array | undefined): Promise<Uint8Array> =>
-        storedBytes(await this.#codec.merge(id, own, stored));
+        this.#codec.storedBytes(await this.#codec.merge(id, own, stored));
       const revision = await new DirectPut(connection, key, ofKey).run({ input, replacing });
       // A user who may not read the value cannot be updating it.
       if (revision !== UNREADABLE) return revision;

@@ -32,9 +32,3 @@ export type Encoded<T> =
 
 /** Returns the result of a put that is refused for this reason. */
 export type Refuse = (reason: string) => Encoded<never>;
-
-/** Returns the bytes to store, or throws the error. */
-export function storedBytes({ text, error }: Encoded<unknown>): Buffer {
-  if (error !== undefined) throw error;
-  return Buffer.from(text);
-}

@@ -61,6 +61,12 @@ class TraceState {
   }
 }
 
+/** The span that a `traceparent` names, as the links of another span. */
+export function linksTo(traceparent: unknown): { readonly context: object }[] {
+  const span = contextOf({ traceparent }).getValue(SPAN_KEY) as { spanContext(): object } | undefined;
+  return span === undefined ? [] : [{ context: span.spanContext() }];
+}
+
 /** Without a valid `traceparent`, the context is empty, and a span in it begins a new trace. */
 export function contextOf({ traceparent, tracestate }: TraceFields): TraceContext {
   const match = typeof traceparent === 'string' ? TRACEPARENT.exec(traceparent) : null;

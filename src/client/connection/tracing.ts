@@ -28,6 +28,7 @@ export interface ClientTracer {
 interface SpanOptions {
   readonly kind: number;
   readonly attributes: Readonly<Record<string, string | number>>;
+  readonly links?: readonly { readonly context: object }[];
 }
 
 /** What a complete tracer offers. Without a parent, it takes the active span. */
@@ -108,15 +109,15 @@ async function runAndEnd<T>(span: ClientSpan, { notAnError }: SpanSpec, action: 
  */
 export function inSpan<T>(given: ClientTracer, spec: SpanSpec, action: Action<T>): Promise<T> {
   const tracer = given as FullTracer;
-  const { name, kind, attributes, parent } = spec;
+  const { name, parent, notAnError: _notAnError, ...options } = spec;
   let result: Promise<T> | undefined;
   const run = (span: ClientSpan): void => {
     result ??= runAndEnd(span, spec, action);
   };
   callSafely('the tracer', () =>
     typeof tracer.startActiveSpan === 'function'
-      ? tracer.startActiveSpan(name, { kind, attributes }, ...(parent === undefined ? [] : [parent]), run)
-      : run(tracer.startSpan(name, { kind, attributes }, parent)),
+      ? tracer.startActiveSpan(name, options, ...(parent === undefined ? [] : [parent]), run)
+      : run(tracer.startSpan(name, options, parent)),
   );
   result ??= action({});
   return result;

@@ -223,11 +223,10 @@ it('brings back no value that was deleted after an old program has put it', () =
     const { pages, guests } = diary.collections('a');
     for (const key of ['a/stored/pages/1', 'a/owner/state/guests/1']) await old.put(key, 2);
     await Promise.all([pages.delete('1'), guests.delete('1')]);
-    await old.put('a/owner/state/guests/3', 3);
     await expect(finish()).rejects.toMatchObject(
       failure(Code.failedPrecondition, '2 in all, such as "diary/a/owner/state/guests/1"'),
     );
-    expect([await pages.get('1'), await diary.at('a').guestList()]).toEqual([undefined, [3]]);
+    expect([await pages.get('1'), await diary.at('a').guestList()]).toEqual([undefined, []]);
     await pages.put('1', 'wanted');
     await client.kv.delete('diary/a/owner/state/guests/1');
     expect(await finish()).toEqual({ removed: 0, moved: 1 });

@@ -1,47 +1,41 @@
-// The commands of `kvctl service` that list sends and timers, and retry or discard the dead letters among them.
+// The commands of `kvctl service` that list, run and cancel sends and timers, and retry or discard the dead letters among them.
 
-import { prefixRange, type SendStatus } from '../../../../src/client/index.js';
-import { resourceId } from '../../../../src/client/recipes/ownership/context.js';
-import { LANES } from '../../../../src/client/recipes/ownership/lanes.js';
-import { CellSends } from '../../../../src/client/recipes/service/caller/dead-letters.js';
-import { laneKeysOf } from '../../../../src/client/recipes/service/stored/keys.js';
-import { textAfter } from '../../../../src/client/recipes/shared/reader.js';
+import type { SendStatus } from '../../../../src/client/index.js';
+import { allSends, CellSends } from '../../../../src/client/recipes/service/control/sends.js';
+import { cellsOf } from '../../../../src/client/recipes/service/stored/items.js';
 import { refuse } from '../../exit.js';
 import type { ReportRecord } from '../../output/report.js';
 import type { Run } from '../../syntax/command-spec.js';
+import { toUtf8 } from '../../text.js';
 import { changeEach, limited, onRecipe, print, printCount } from './command.js';
 import { cellOf } from './service.js';
 import { openService, type ServiceAccess } from './service-access.js';
 
-const PAGE_KEYS = 1_000;
-
-/** Sorted by their names. It reads only keys, and skips the rest of the cell with which a page ends. */
-async function cellsWithDeadLetters({ kv, layout }: ServiceAccess): Promise<string[]> {
-  const cells = new Set<string>();
-  for (const lane of LANES) {
-    const { dead } = laneKeysOf(layout, lane);
-    const { key, rangeEnd } = prefixRange(dead);
-    for (let from: Uint8Array | undefined = key; from !== undefined;) {
-      const { kvs, more } = await kv.range(from, rangeEnd, { keysOnly: true, limit: PAGE_KEYS });
-      const found: string[] = kvs.map((one) => textAfter(dead, one.key).split('/', 1)[0] as string);
-      for (const cell of found) cells.add(cell);
-      from = more ? prefixRange(`${dead}${found.at(-1)}/`).rangeEnd : undefined;
-    }
-  }
-  return [...cells].filter(resourceId.accepts).sort();
-}
+const cellsWithDeadLetters = async (access: ServiceAccess): Promise<string[]> =>
+  (await Array.fromAsync(cellsOf(access, {}, ['dead']))).sort();
 
 /** A delay may end after the last time that a date can hold. */
 const timeText = (ms: number | undefined): string => (ms === undefined ? '' : (new Date(ms).toJSON() ?? String(ms)));
 const inputText = (input: unknown): string => JSON.stringify(input) ?? '';
 
+function repeatText(repeat: SendStatus['repeat']): string {
+  if (repeat === undefined) return '';
+  return 'cron' in repeat ? `${repeat.cron} (${repeat.timeZone})` : `every ${repeat.everyMs} ms`;
+}
+
 const listing = (kind: SendStatus['kind']): Run =>
   onRecipe(async (target) => {
-    const cell = cellOf(target);
-    const stored = new CellSends(await openService(target), cell, {});
+    const given = target.rest.length > 0 ? cellOf(target) : undefined;
+    const access = await openService(target);
+    const stored = given === undefined ? allSends(access, {}) : new CellSends(access, given, {}).list([kind]);
     async function* all(): AsyncGenerator<ReportRecord> {
-      for await (const { id, state, method, dueMs, failures, error = '', input } of stored.list([kind]))
-        yield Object.entries({ id, state, method, due: timeText(dueMs), failures, error, input: inputText(input) });
+      for await (const one of stored) {
+        if (one.kind !== kind) continue;
+        const { cell, id, state, method, dueMs, repeat, failures, error = '', input } = one;
+        const times = { due: timeText(dueMs), ...(kind === 'timer' && { repeat: repeatText(repeat) }) };
+        const place = given === undefined ? { cell } : {};
+        yield Object.entries({ ...place, id, state, method, ...times, failures, error, input: inputText(input) });
+      }
     }
     const records = await limited(target.context, all());
     await print(target.context, `No ${kind}s.`, { title: `${kind}s`, records });
@@ -102,3 +96,32 @@ const onDeadLetters = (done: string, remedy: 'requeue' | 'discard'): Run =>
 
 export const retry = onDeadLetters('retried', 'requeue');
 export const discard = onDeadLetters('discarded', 'discard');
+
+const onWaiting = (done: string, action: 'runNow' | 'cancel'): Run =>
+  onRecipe(async (target) => {
+    const { context, name, rest } = target;
+    const { all, allCells, method } = context.options<{ all: boolean; allCells: boolean; method: string }>();
+    const ids = rest.slice(1);
+    if (allCells && rest.length > 0) refuse('give a cell or --all-cells, but not both');
+    const cell = allCells ? undefined : cellOf(target);
+    if (all && ids.length > 0) refuse('give IDs or --all, but not both');
+    if (!all && !allCells && ids.length === 0) refuse('give IDs or --all after the cell');
+    if (context.isGiven('method') && (ids.length > 0 || method === ''))
+      refuse('--method takes the name of a method, and limits --all or --all-cells');
+    const access = await openService(target);
+    const apply = (one: string, id: string): Promise<boolean> => new CellSends(access, one, {})[action](id);
+    if (cell !== undefined && !all) {
+      const change = { done, expected: 'a send or a timer', apply: (id: string) => apply(cell, id) };
+      return changeEach({ ...target, name: `${name}/${cell}`, rest: ids }, change);
+    }
+    // What runs and fails again would be listed again, so the listing comes first.
+    const chosen: Pick<SendStatus, 'cell' | 'id'>[] = [];
+    for await (const one of cell === undefined ? allSends(access, {}) : new CellSends(access, cell, {}).list())
+      if (method === '' || one.method === toUtf8(method)) chosen.push({ cell: one.cell, id: one.id });
+    let count = 0;
+    for (const one of chosen) count += Number(await apply(one.cell, one.id));
+    await printCount(context, count, done);
+  });
+
+export const run = onWaiting('due', 'runNow');
+export const cancel = onWaiting('cancelled', 'cancel');

@@ -4,7 +4,9 @@ import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { type Client, MethodError, RpcError } from '../../../../src/client/index.js';
 import { resourceId } from '../../../../src/client/recipes/ownership/context.js';
 import { isLane } from '../../../../src/client/recipes/ownership/lanes.js';
+import { Layout } from '../../../../src/client/recipes/ownership/layout.js';
 import { serviceCallOptions } from '../../../../src/client/recipes/service/caller/request.js';
+import { readManifest } from '../../../../src/client/recipes/service/deploy/manifest.js';
 import { finishUpgrade } from '../../../../src/client/recipes/service/migration/upgrade.js';
 import { type CellKeys, keysOf, splitName } from '../../../../src/client/recipes/service/stored/keys.js';
 import { objectOf } from '../../../../src/client/recipes/service/stored/results.js';
@@ -58,6 +60,16 @@ function exitOf(error: unknown): unknown {
   return error instanceof TypeError || error instanceof RangeError ? exit(Exit.badArguments, error.message) : error;
 }
 
+/** The version of the method's input. Where the service reads several, only the user knows which one was typed. */
+async function versionOf({ context, client, name }: Target, method: string): Promise<number> {
+  const { inputVersion } = context.options<{ inputVersion: number }>();
+  if (inputVersion > 0) return inputVersion;
+  const manifest = await readManifest({ kv: client.kv, layout: new Layout(name) }, {});
+  const { oldest = 1, newest = 1 } = manifest?.methods.find((one) => one.name === method) ?? {};
+  if (oldest < newest) refuse(`the method reads versions ${oldest} to ${newest} of its input; give --input-version`);
+  return newest;
+}
+
 /** Calls or sends the method that the arguments name. */
 async function invoke(target: Target, how: 'at' | 'send'): Promise<unknown> {
   const { context, client, name, rest } = target;
@@ -68,11 +80,13 @@ async function invoke(target: Target, how: 'at' | 'send'): Promise<unknown> {
   if (!serviceCallOptions.timeoutMs.accepts(timeoutMs)) refuse('--timeout must be above 0 and at most 2m');
   // A send would stay in a misspelled group.
   await requireGroup(target);
+  const version = await versionOf(target, method);
   try {
     // A caller needs only the method's name.
     const methods: Record<string, (context: object, input: unknown) => unknown> = { [method]: () => {} };
+    const changes = version === 1 ? {} : { methods: { [method]: { version } } };
     const options = { timeoutMs, signal: untilInterrupted(), ...(id !== '' && { id: toUtf8(id) }) };
-    return await client.ownership.group(name).service({ methods })[how](cell)[method]?.(input, options);
+    return await client.ownership.group(name).service({ methods, changes })[how](cell)[method]?.(input, options);
   } catch (error) {
     throw exitOf(error);
   }

@@ -22,6 +22,17 @@ const LIMIT = new Flag(
 );
 const ALL_DEAD = switchFlag('all', 'every dead letter, instead of the given IDs');
 const ALL_CELLS = switchFlag('all-cells', 'every dead letter of every cell, instead of a given cell');
+const WAITING_FLAGS = [
+  switchFlag('all', 'every send, timer and dead letter of the cell, instead of the given IDs'),
+  switchFlag('all-cells', 'the same in every cell, instead of a given cell'),
+  new Flag('method', 'string', '', 'with --all or --all-cells, only those of this method'),
+];
+const INPUT_VERSION = new Flag(
+  'input-version',
+  'count',
+  '0',
+  "the version of the input's shape; it is needed while the service reads several",
+);
 const GROUP_AND_CELL = atMost(2, 'this command accepts two arguments: the group and the cell');
 const ONE_INPUT = atMost(4, 'this command accepts the group, the cell, the method and one input; quote the input');
 
@@ -29,6 +40,7 @@ const outbox = async () => import('./outbox.js');
 const ownership = async () => import('./ownership.js');
 const queue = async () => import('./queue.js');
 const saga = async () => import('./saga.js');
+const cells = async () => import('./service-cells.js');
 const sends = async () => import('./sends.js');
 const service = async () => import('./service.js');
 
@@ -210,8 +222,31 @@ const COMMANDS: readonly CommandSpec[] = [
     flags: [
       new Flag('id', 'string', '', 'for five minutes after a success, a call with this ID gets the same result'),
       new Flag('timeout', 'duration', '10s', 'withdraw the call if it has no result by then; at most 2m'),
+      INPUT_VERSION,
     ],
     load: async () => (await service()).call,
+  },
+  {
+    path: 'service cancel',
+    usage: 'service cancel <group> (<cell> <id>... | <cell> --all | --all-cells) [flags]',
+    args: 'any',
+    summary: 'Deletes sends and timers, so that they never run',
+    description: '"service sends" and "service timers" show their IDs.',
+    examples: [
+      'kvctl service cancel cells north timers/offer',
+      'kvctl service cancel cells --all-cells --method=expire',
+    ],
+    flags: WAITING_FLAGS,
+    load: async () => (await sends()).cancel,
+  },
+  {
+    path: 'service cells',
+    usage: 'service cells <group> [flags]',
+    args: ONLY_NAME,
+    summary: 'Lists the cells that have stored or waiting data, also idle ones',
+    examples: ['kvctl service cells cells --limit=0'],
+    flags: [LIMIT],
+    load: async () => (await cells()).cells,
   },
   {
     path: 'service dead',
@@ -222,6 +257,16 @@ const COMMANDS: readonly CommandSpec[] = [
     examples: ['kvctl service dead cells', 'kvctl service dead cells north -w json'],
     flags: [LIMIT],
     load: async () => (await sends()).dead,
+  },
+  {
+    path: 'service delete',
+    usage: 'service delete <group> (<cell>... | --whole-service) [flags]',
+    args: 'any',
+    summary: 'Deletes cells with their values, sends and timers, or a whole service',
+    description: 'Each cell is deleted at once, also while it is served. A whole service must have no workers.',
+    examples: ['kvctl service delete cells north', 'kvctl service delete cells --whole-service'],
+    flags: [switchFlag('whole-service', 'delete all cells and the group')],
+    load: async () => (await cells()).remove,
   },
   {
     path: 'service discard',
@@ -258,6 +303,16 @@ const COMMANDS: readonly CommandSpec[] = [
     load: async () => (await sends()).retry,
   },
   {
+    path: 'service run',
+    usage: 'service run <group> (<cell> <id>... | <cell> --all | --all-cells) [flags]',
+    args: 'any',
+    summary: 'Makes timers and failed sends due at once',
+    description: 'It does not wait for their runs. A timer that repeats keeps its later ticks.',
+    examples: ['kvctl service run cells north timers/offer'],
+    flags: WAITING_FLAGS,
+    load: async () => (await sends()).run,
+  },
+  {
     path: 'service send',
     usage: 'service send <group> <cell> <method> [<input> | -] [flags]',
     args: ONE_INPUT,
@@ -275,14 +330,15 @@ const COMMANDS: readonly CommandSpec[] = [
         'do nothing if a send with this ID is stored, or has succeeded in the last five minutes',
       ),
       new Flag('timeout', 'duration', '10s', 'how long to wait for the store; at most 2m'),
+      INPUT_VERSION,
     ],
     load: async () => (await service()).send,
   },
   {
     path: 'service sends',
-    usage: 'service sends <group> <cell> [flags]',
+    usage: 'service sends <group> [<cell>] [flags]',
     args: GROUP_AND_CELL,
-    summary: 'Lists the pending, retrying and failed sends of a cell',
+    summary: 'Lists the pending, retrying and failed sends of a cell, or of all cells',
     examples: ['kvctl service sends cells north'],
     flags: [LIMIT],
     load: async () => (await sends()).sends,
@@ -298,9 +354,9 @@ const COMMANDS: readonly CommandSpec[] = [
   },
   {
     path: 'service timers',
-    usage: 'service timers <group> <cell> [flags]',
+    usage: 'service timers <group> [<cell>] [flags]',
     args: GROUP_AND_CELL,
-    summary: 'Lists the pending, retrying and failed timers of a cell, with their due times',
+    summary: 'Lists the pending, retrying and failed timers of a cell or of all cells, with their due times',
     examples: ['kvctl service timers cells north'],
     flags: [LIMIT],
     load: async () => (await sends()).timers,

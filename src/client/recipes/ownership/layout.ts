@@ -11,6 +11,8 @@
 //   NAME/.group/drained/WORKER            drains the workers with this name, which is percent-encoded
 //   NAME/.group/plan                      rewritten with every change of the assignments
 //   NAME/.group/format                    exists if the group has a service, whose lanes are then its resources
+//   NAME/.group/definition                describes the service that was served last
+//   NAME/.group/former/METHOD/VERSION     a caller has recently used this former name or input, under a lease
 //   NAME/RESOURCE/owner                   the owner's name, under its lease; the create revision is the fencing token
 // With the routing rule `NAME/ +1`, the group's keys share one partition, and each owner key shares one with the other
 // keys of its resource.
@@ -47,6 +49,8 @@ export class Layout {
   readonly plan: string;
   readonly callReports: string;
   readonly format: string;
+  readonly definition: string;
+  readonly formerUses: string;
   readonly name: string;
   readonly #groupBytes: number;
 
@@ -60,6 +64,8 @@ export class Layout {
     this.plan = `${this.group}plan`;
     this.callReports = `${this.group}reports/`;
     this.format = `${this.group}format`;
+    this.definition = `${this.group}definition`;
+    this.formerUses = `${this.group}former/`;
     this.#groupBytes = new TextEncoder().encode(this.group).length;
   }
 
@@ -107,7 +113,7 @@ export class Layout {
     return any?.kind === 'worker' || any?.kind === 'resource' || any?.kind === 'assignment' ? any : undefined;
   }
 
-  /** Parses a key under `group`. Returns undefined for a service's reports and format, and for keys that the recipe does not write. */
+  /** Parses a key under `group`. Returns undefined for the keys of a service, and for keys that the recipe does not write. */
   parseAny(key: Uint8Array): AnyGroupKey | undefined {
     const [kind, first, second, ...rest] = utf8(key.subarray(this.#groupBytes)).split('/');
     if (kind === 'plan' && first === undefined) return { kind };

@@ -1,13 +1,22 @@
 // What a program declares about its service.
 
 import { callback, check, checkOptions, type Kind, keySegment, record } from '../../base/arguments.js';
+import { inheritedNames } from '../../base/storable.js';
 import type { AttemptCollection } from '../../collection/attempt.js';
-import { type ReplaceOptions, type Schema, schemaKind } from '../../collection/codec.js';
+import { Codec, type ReplaceOptions, type Schema, schemaKind } from '../../collection/codec.js';
 import type { StmAttempt } from '../../stm/stm.js';
 import { type RetryOptions, type RetryPolicy, retryOptions } from '../shared/retry-policy.js';
+import { type Change, Changes, type MethodChange } from './deploy/changes.js';
+import type { Forms } from './deploy/forms.js';
+import { type Method, type Routes, routesOf } from './deploy/routes.js';
 import type { CellCollection } from './method/state.js';
 import type { CellView } from './reads/view.js';
 import { sendPolicyOf } from './stored/failures.js';
+import type { CellKeys } from './stored/keys.js';
+import type { TimerTime } from './stored/timer-times.js';
+
+export const PLACES = ['state', 'stored'] as const;
+export type Place = (typeof PLACES)[number];
 
 export type Schemas = Readonly<Record<string, Schema>>;
 export type Output<S extends Schema> = NonNullable<S['~standard']['types']>['output'];
@@ -41,16 +50,16 @@ export type Send = <Method extends (context: never, input: never) => void>(
 
 /** The timers of a method's cell. Their changes commit with the call. */
 export interface Timers {
-  /** Calls a method of this cell once, `delayMs` after `now`, as in `set('offer', 15_000, this.expire, id)`. It replaces a timer of that name. */
+  /** Calls a method of this cell later or repeatedly, as in `set('offer', 15_000, this.expire, id)`. It replaces a timer of that name. */
   set<Method extends (context: never, input: never) => void>(
     name: string,
-    delayMs: number,
+    when: TimerTime,
     method: Method,
     ...input: MethodInput<Method>
   ): void;
   /** Does nothing if there is no such timer. */
   cancel(name: string): void;
-  /** Whether the timer is still to run. It is false for the one that is running, and for one that has failed for good. */
+  /** Whether the timer is still to run. It is false for the one that is running unless that repeats, and for one that has failed for good. */
   has(name: string): boolean;
 }
 
@@ -60,6 +69,8 @@ export interface MethodTools<State extends Schemas, Stored extends Schemas> {
   readonly now: number;
   readonly send: Send;
   readonly timers: Timers;
+  /** Deletes the values, timers, waiting sends and dead letters of the cell when the method commits, also those that the method itself writes. */
+  readonly deleteCell: () => void;
   /** Resolves to a recent copy of a cell's state. The call does not depend on it, so confirm a value with `inCell`. */
   readonly peek: (cell: string) => Promise<CellViews<State>>;
   /** Reads and changes single values of any cell, as part of the call's transaction. */
@@ -100,6 +111,18 @@ export type Queries<State extends Schemas, Stored extends Schemas> = Readonly<
   Record<string, (context: QueryContext<State, Stored>, input: never) => unknown>
 >;
 
+type OneOrMore<T> = T | readonly T[];
+
+/** How a service differs from its earlier versions. Several changes of one name are listed with the oldest first. */
+export interface ServiceChanges<Collections extends Schemas = Schemas, M = unknown> {
+  /** By the present name of each method that was renamed, or whose input has a new shape. */
+  readonly methods?: { readonly [Name in keyof M]?: OneOrMore<MethodChange<MethodInput<M[Name]>[0]>> };
+  /** By the name of each collection whose values have a new shape. */
+  readonly collections?: { readonly [Name in keyof Collections]?: OneOrMore<Change<Input<Collections[Name]>>> };
+  /** The collections that the service no longer uses. Their values stay until their cells are deleted. */
+  readonly dropped?: readonly string[];
+}
+
 export interface ServiceDefinition<
   State extends Schemas = Schemas,
   Stored extends Schemas = Schemas,
@@ -117,6 +140,8 @@ export interface ServiceDefinition<
   readonly methods: M & Methods<State, Stored> & ThisType<M>;
   /** Functions that only read. Each runs in the process that calls it, sees every acknowledged call, and writes nothing. */
   readonly queries?: Q & Queries<State, Stored>;
+  /** Lets this version run beside earlier ones, and use what they have stored. Write it after `methods`, whose types it needs. */
+  readonly changes?: NoInfer<ServiceChanges<State & Stored, M>>;
 }
 
 const nameExcept = (...reserved: string[]): Kind => ({
@@ -124,19 +149,30 @@ const nameExcept = (...reserved: string[]): Kind => ({
   accepts: (name) => keySegment.accepts(name) && !reserved.includes(name as string),
 });
 
-export interface Definition {
+export interface Definition extends Routes {
   /** That of sends and timers. */
   readonly retryPolicy: RetryPolicy;
   readonly state: ReadonlyMap<string, Schema>;
   readonly stored: ReadonlyMap<string, Schema>;
-  readonly methods: ReadonlyMap<string, (context: object, input: unknown) => unknown>;
-  /** By the functions as the program has given them. */
-  readonly methodNames: ReadonlyMap<unknown, string>;
+  /** The versions of each collection's values. */
+  readonly forms: ReadonlyMap<string, Forms>;
+  readonly dropped: ReadonlySet<string>;
   readonly queries: ReadonlyMap<string, (context: object, input: unknown) => unknown>;
+}
+
+/** The codec of one collection of one cell. */
+export function codecOf(definition: Definition, keys: CellKeys, place: Place, name: string): Codec<unknown> {
+  const schema = definition[place].get(name) as Schema;
+  return new Codec(`${keys[place]}${name}/`, schema, 'deep', place === 'state', definition.forms.get(name));
 }
 
 function checked<T>(field: string, given: object, names: Kind, values: Kind): Map<string, T> {
   check(`definition.${field}`, given, record);
+  const [inherited] = inheritedNames(given);
+  if (inherited !== undefined)
+    throw new TypeError(
+      `definition.${field} inherits ${JSON.stringify(inherited)}, as from a class: give an object literal, and keep the cell's data in its collections`,
+    );
   for (const [name, value] of Object.entries(given)) {
     check(`a name in definition.${field}`, name, names);
     check(`definition.${field}.${name}`, value, values);
@@ -151,24 +187,31 @@ export function parseDefinition(
     stored?: object;
     methods: object;
     queries?: object;
+    changes?: object;
   },
 ): Definition {
   checkOptions(
     definition,
-    { state: record, stored: record, methods: record, queries: record, ...retryOptions },
+    { state: record, stored: record, methods: record, queries: record, changes: record, ...retryOptions },
     'definition',
   );
-  const { state = {}, stored = {}, methods, queries = {} } = definition;
+  const { state = {}, stored = {}, methods, queries = {}, changes: declared = {} } = definition;
   // An object with `then` would be taken for a promise.
   const reserved = ['then', 'cell', 'token', 'tx', 'signal'];
-  const functions = checked<() => unknown>('methods', methods, nameExcept('then'), callback);
+  const functions = checked<Method>('methods', methods, nameExcept('then'), callback);
   const reading = checked<() => unknown>('queries', queries, nameExcept('then', ...functions.keys()), callback);
+  const places = {
+    state: checked<Schema>('state', state, nameExcept(...reserved), schemaKind),
+    stored: checked<Schema>('stored', stored, nameExcept(...reserved, ...Object.keys(state)), schemaKind),
+  };
+  const collections = new Set([...places.state.keys(), ...places.stored.keys()]);
+  const changes = new Changes(declared, { methods: functions, collections });
   return {
     retryPolicy: sendPolicyOf(definition),
-    state: checked('state', state, nameExcept(...reserved), schemaKind),
-    stored: checked('stored', stored, nameExcept(...reserved, ...Object.keys(state)), schemaKind),
-    methods: new Map([...functions].map(([name, method]) => [name, method.bind(methods)])),
-    methodNames: new Map([...functions].map(([name, method]) => [method, name])),
+    ...places,
+    forms: new Map(collections.values().map((name) => [name, changes.formsOf('collections', name)])),
+    dropped: changes.dropped,
+    ...routesOf(functions, methods, changes, reading),
     queries: new Map([...reading].map(([name, query]) => [name, query.bind(queries)])),
   };
 }

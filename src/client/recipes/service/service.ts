@@ -3,20 +3,24 @@
 import { clientErrors } from '../../../errors.js';
 import { check, checkOptions, refuseOptions, trailingOptions } from '../../base/arguments.js';
 import { jsonCopy } from '../../base/storable.js';
-import { Codec } from '../../collection/codec.js';
 import { Collection } from '../../collection/collection.js';
 import { admitDirectWrite } from '../../connection/direct-writes.js';
-import type { CallOptions } from '../../connection/options.js';
+import { type CallOptions, callOptions } from '../../connection/options.js';
 import type { StmAttempt } from '../../stm/stm.js';
 import { type GroupAccess, resourceId } from '../ownership/context.js';
-import { CellSends, type SendStatus } from './caller/dead-letters.js';
 import { explainingDenial } from './caller/denials.js';
 import { cellName, requestOf, type ServiceCallOptions, serviceCallOptions, unsentError } from './caller/request.js';
-import type { Definition, Input, MethodInput, Output, Schemas } from './definition.js';
+import { deleteCell, deleteService } from './control/deletions.js';
+import { allSends, CellSends, type SendStatus } from './control/sends.js';
+import { codecOf, type Definition, type Input, type MethodInput, type Output, type Schemas } from './definition.js';
+import { checkDeploy, type DeployCheck } from './deploy/check.js';
+import { convertAll } from './deploy/convert.js';
+import { address, type Route } from './deploy/routes.js';
 import { senderIn } from './method/outgoing.js';
 import { refusalOfCall } from './method/scope.js';
 import { type SharedGroup, sharedGroupOf } from './shared-group.js';
 import { traceCall, traceSend } from './spans.js';
+import { cellsOf } from './stored/items.js';
 import { keysOf } from './stored/keys.js';
 import { type ServeOptions, serve } from './worker/serve.js';
 import type { CellWorker } from './worker/worker.js';
@@ -63,9 +67,9 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
    */
   at(cell: string): CellClient<M> & CellClient<Q, CallOptions> {
     check('cell', cell, resourceId);
-    const methods = [...this.#definition.methods.keys()].map((method) => [
+    const methods = Array.from(this.#definition.methods, ([method, route]) => [
       method,
-      (input: unknown, options?: ServiceCallOptions) => refusalOfCall() ?? this.#call(cell, method, input, options),
+      (input: unknown, options?: ServiceCallOptions) => refusalOfCall() ?? this.#call(cell, route, input, options),
     ]);
     const queries = [...this.#definition.queries].map(([name, query]) => [
       name,
@@ -81,9 +85,9 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
   send(cell: string): CellSender<M> {
     check('cell', cell, cellName);
     const methods: Record<string, unknown> = { ...this.#methodNames };
-    for (const method of this.#definition.methods.keys())
+    for (const [method, route] of this.#definition.methods)
       methods[method] = (input: unknown, options?: ServiceCallOptions) =>
-        refusalOfCall() ?? this.#send(cell, method, input, options);
+        refusalOfCall() ?? this.#send(cell, route, input, options);
     return methods as CellSender<M>;
   }
 
@@ -94,23 +98,23 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
   sendIn(tx: StmAttempt, cell: string): { readonly [Name in keyof M]: (...input: MethodInput<M[Name]>) => void } {
     check('cell', cell, cellName);
     const send = senderIn(tx, this.#calling, cell);
-    const methods = [...this.#definition.methods.keys()].map((method) => [
+    const methods = Array.from(this.#definition.methods, ([method, route]) => [
       method,
       (input: unknown, ...rest: unknown[]) => {
         trailingOptions(rest, {});
-        send(method, input);
+        send(route, input);
       },
     ]);
     return Object.fromEntries(methods);
   }
 
-  async #send(cell: string, method: string, input: unknown, options: ServiceCallOptions = {}): Promise<void> {
+  async #send(cell: string, route: Route, input: unknown, options: ServiceCallOptions = {}): Promise<void> {
     checkOptions(options, serviceCallOptions);
     const { layout, closed, sender } = this.#calling;
     if (closed.aborted) throw clientErrors.closed();
     admitDirectWrite();
-    const sending = traceSend(this.#calling, [cell, method], options.id, (trace) =>
-      sender.send(keysOf(layout, cell), method, input, options, trace),
+    const sending = traceSend(this.#calling, [cell, route.name], options.id, (trace) =>
+      sender.send(keysOf(layout, cell), address(route, input), options, trace),
     );
     await explainingDenial(this.#calling, sending);
   }
@@ -129,13 +133,13 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
     return await explainingDenial(this.#calling, queries.run(this.#definition, keysOf(layout, cell), ask, options));
   }
 
-  async #call(cell: string, method: string, input: unknown, options?: ServiceCallOptions): Promise<unknown> {
+  async #call(cell: string, route: Route, input: unknown, options?: ServiceCallOptions): Promise<unknown> {
     check('cell', cell, cellName);
     const { layout, closed, caller } = this.#calling;
-    const request = requestOf(caller.newId, [cell, method], input, options);
+    const request = requestOf(caller.newId, cell, address(route, input), options);
     if (closed.aborted) throw unsentError(cell, request, clientErrors.closed());
     admitDirectWrite();
-    const result = traceCall(this.#calling, 'call', [cell, method], request, (sent) =>
+    const result = traceCall(this.#calling, 'call', [cell, route.name], request, (sent) =>
       caller.call(keysOf(layout, cell), sent),
     );
     return await explainingDenial(this.#calling, result, true);
@@ -149,9 +153,9 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
     const { collectionAccess: access, layout } = this.#calling;
     const keys = keysOf(layout, cell);
     const collectionsOf = (kind: 'state' | 'stored') =>
-      [...this.#definition[kind]].map(([name, schema]) => [
+      Array.from(this.#definition[kind].keys(), (name) => [
         name,
-        new Collection(access, new Codec(`${keys[kind]}${name}/`, schema, undefined, kind === 'state'), 'deep'),
+        new Collection(access, codecOf(this.#definition, keys, kind, name), 'deep'),
       ]);
     return Object.fromEntries([...collectionsOf('state'), ...collectionsOf('stored')]);
   }
@@ -159,6 +163,22 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
   /** Lists the pending sends of a cell in their order, then its failed sends, and then its timers. It is not a snapshot. */
   async *sends(cell: string, options: CallOptions = {}): AsyncGenerator<SendStatus> {
     yield* new CellSends(this.#calling, cell, options).list();
+  }
+
+  /** Lists the sends and timers of all cells. It is not a snapshot, and reads all `state`. `timeoutMs` applies to each request. */
+  async *allSends(options: CallOptions = {}): AsyncGenerator<SendStatus> {
+    await this.#begin(options);
+    yield* allSends(this.#calling, options);
+  }
+
+  /** Makes a timer, a failed send or a dead letter due at once. `id` is that of its `SendStatus`. Resolves to false if there is none. */
+  async runNow(cell: string, id: string, options: CallOptions = {}): Promise<boolean> {
+    return await new CellSends(this.#calling, cell, options).runNow(id);
+  }
+
+  /** Deletes a send, a timer or a dead letter, which then never runs. `id` is that of its `SendStatus`. Resolves to false if there is none. */
+  async cancel(cell: string, id: string, options: CallOptions = {}): Promise<boolean> {
+    return await new CellSends(this.#calling, cell, options).cancel(id);
   }
 
   /** Like `sends`, but lists only those that have no attempts left. The loop may requeue and discard them. */
@@ -186,9 +206,53 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
     return await new CellSends(this.#calling, cell, options).applyToAll('discard');
   }
 
+  async #begin(options: CallOptions): Promise<void> {
+    checkOptions(options, callOptions);
+    await this.#calling.upgrade.pass(options);
+  }
+
+  /** Lists the cells that have stored or waiting data, also idle ones. It is not a snapshot. `timeoutMs` applies to each request. */
+  async *cells(options: CallOptions = {}): AsyncGenerator<string> {
+    await this.#begin(options);
+    yield* cellsOf(this.#calling, options);
+  }
+
+  /** Deletes the values, sends, timers and dead letters of a cell at once. Resolves to false if it had none. Waiting calls then find it empty. */
+  async deleteCell(cell: string, options: CallOptions = {}): Promise<boolean> {
+    check('cell', cell, resourceId);
+    checkOptions(options, callOptions);
+    admitDirectWrite();
+    return await deleteCell(this.#calling, cell, options);
+  }
+
+  /** Deletes all cells and the group. Rejects with FAILED_PRECONDITION while the service has a worker. */
+  async deleteService(options: CallOptions = {}): Promise<void> {
+    checkOptions(options, callOptions);
+    admitDirectWrite();
+    await deleteService(this.#calling, options);
+  }
+
+  /**
+   * Finds what `serve` would refuse this definition for, and what still needs its `changes`. It reads all keys of the cells, and writes
+   * nothing. `timeoutMs` applies to each request.
+   */
+  async checkDeploy(options: CallOptions = {}): Promise<DeployCheck> {
+    await this.#begin(options);
+    return await checkDeploy(this.#calling, this.#definition, options);
+  }
+
+  /**
+   * Rewrites the values, timers and failed sends that have only a former name or shape, and resolves to their number. It is safe beside
+   * running workers, and to repeat. `timeoutMs` applies to each request.
+   */
+  async convertAll(options: CallOptions = {}): Promise<number> {
+    await this.#begin(options);
+    return await convertAll(this.#calling, this.#definition, options);
+  }
+
   /**
    * Joins the group, and serves the cells of a share of its lanes, balanced by their calls. Rejects if the worker cannot be registered, and with
-   * FAILED_PRECONDITION if the group has another service, or workers with the former keys. After an upgrade it first moves those keys, however long that takes.
+   * FAILED_PRECONDITION if the group has another service or workers with the former keys, or if `checkDeploy` would find an obstacle. After an upgrade it first moves those keys, however long that takes.
    */
   async serve(options: ServeOptions = {}): Promise<CellWorker> {
     return await explainingDenial(this.#calling, serve(this.#calling, this.#definition, options));

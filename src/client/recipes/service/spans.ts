@@ -2,7 +2,7 @@
 
 import { serviceErrors } from '../../../errors/service.js';
 import type { CallMetadata } from '../../base/environment.js';
-import { contextOf, type TraceFields } from '../../connection/trace-parent.js';
+import { contextOf, linksTo, type TraceFields } from '../../connection/trace-parent.js';
 import { inSpan, SpanKind } from '../../connection/tracing.js';
 import type { GroupAccess } from '../ownership/context.js';
 import type { Call } from './cell/call.js';
@@ -66,11 +66,16 @@ export function traceRun<T>(
   const { tracer } = traced.connection;
   if (tracer === undefined) return run({});
   const attributes = {
-    ...attributesOf(traced, cell, call.method, call.id),
+    ...attributesOf(traced, cell, call.presentMethod, call.id),
     'hexkeep.call.run': call.runs,
     'hexkeep.call.wait_ms': Math.round(call.waitMs(call.arrival.atMs)),
   };
-  const name = `run ${traced.layout.name}/${call.method}`;
+  const name = `run ${traced.layout.name}/${call.presentMethod}`;
   const parent = contextOf(stored as TraceFields);
-  return inSpan(tracer, { name, kind: SpanKind.server, attributes, parent, notAnError }, run);
+  const links = linksTo((stored as { readonly link?: unknown }).link);
+  return inSpan(
+    tracer,
+    { name, kind: SpanKind.server, attributes, parent, notAnError, ...(links.length > 0 && { links }) },
+    run,
+  );
 }

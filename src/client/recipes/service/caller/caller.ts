@@ -15,7 +15,7 @@ import { commitTogether } from '../../shared/commits.js';
 import type { Linger } from '../../shared/linger.js';
 import type { UpgradeGate } from '../migration/upgrade.js';
 import type { Expiry } from '../stored/expiry.js';
-import { hashOfInput, isOfOtherInput } from '../stored/input-hash.js';
+import { areOfOneInput, hashOfInput, isOfOtherInput } from '../stored/input-hash.js';
 import { type CellKeys, generatedId, TAG_CHARS } from '../stored/keys.js';
 import { LaneBatcher } from '../stored/lane-batcher.js';
 import { encodeError, isFailure, objectOf, RESULT_SECONDS, type Request, type Result } from '../stored/results.js';
@@ -208,7 +208,11 @@ export class Caller {
     if (result !== undefined && result.modRevision !== replaces?.modRevision) return result;
     const waiting = succeeded ? undefined : responses[1]?.responseRange?.kvs[0];
     // If an earlier request of this call may still be applied, only the other call's result can end it.
-    if (waiting !== undefined && delivery.state === 'unsent' && hashOfInput(waiting.value) !== request.inputHash)
+    if (
+      waiting !== undefined &&
+      delivery.state === 'unsent' &&
+      !areOfOneInput(hashOfInput(waiting.value), request.inputHash)
+    )
       throw new IdInUse();
     const revision = header?.revision ?? 0;
     pending.delivery = { state: 'waiting', revision };

@@ -7,6 +7,7 @@ import { storable } from '../../../base/storable.js';
 import { CALL_TIMEOUT_MS_DEFAULT } from '../../../connection/options.js';
 import { resourceId } from '../../ownership/context.js';
 import { isLane } from '../../ownership/lanes.js';
+import type { Addressed } from '../deploy/routes.js';
 import { hashOfInput } from '../stored/input-hash.js';
 import { type Request, withFields } from '../stored/results.js';
 
@@ -50,13 +51,13 @@ export const cellName: Kind = {
 /** `newId` generates an ID for a call that has none. */
 export function requestOf(
   newId: () => string,
-  [cell, method]: readonly [string, string],
-  input: unknown,
+  cell: string,
+  { method, aliases, input }: Addressed,
   options: ServiceCallOptions = {},
 ): Request {
   checkOptions(options, serviceCallOptions);
   const { id = newId(), timeoutMs = CALL_TIMEOUT_MS_DEFAULT, signal } = options;
-  const json = Buffer.from(JSON.stringify({ input: storable('input', input) }));
+  const json = Buffer.from(JSON.stringify({ input: storable('input', input), aliases }));
   const isIdChosen = options.id !== undefined;
   const inputHash = isIdChosen ? hashOfInput(json) : undefined;
   const stored = isIdChosen ? withFields(json, { inputHash }) : json;

@@ -13,7 +13,8 @@ import type { CallOptions } from '../../../connection/options.js';
 import { op, when } from '../../../kv/txn.js';
 import { commitOnce } from '../../shared/commits.js';
 import { utf8 } from '../../shared/reader.js';
-import { hashOfInput, isOfOtherInput } from '../stored/input-hash.js';
+import type { Addressed } from '../deploy/routes.js';
+import { areOfOneInput, hashOfInput, isOfOtherInput } from '../stored/input-hash.js';
 import type { CellKeys } from '../stored/keys.js';
 import { LaneBatcher } from '../stored/lane-batcher.js';
 import { isFailure, withFields } from '../stored/results.js';
@@ -83,12 +84,11 @@ export class Sender {
   /** Resolves when the send is stored, or when an earlier one with its ID and input exists or has succeeded. */
   send(
     keys: CellKeys,
-    method: string,
-    input: unknown,
+    { method, aliases, input }: Addressed,
     { id, ...options }: ServiceCallOptions,
     trace: CallMetadata,
   ): Promise<void> {
-    const json = encodeNewSend({ input, ...trace });
+    const json = encodeNewSend({ input, aliases, ...trace });
     const chosen = id === undefined ? undefined : { id, inputHash: hashOfInput(json) };
     const value = chosen === undefined ? json : withFields(json, { inputHash: chosen.inputHash });
     return withChosenId(id, this.#deliver({ keys, method, value, chosen, errorRevision: 0 }, options));
@@ -116,7 +116,7 @@ export class Sender {
         return;
       }
       if (marker !== undefined) {
-        if (utf8(marker.value) !== chosen?.inputHash) throw reused();
+        if (!areOfOneInput(utf8(marker.value), chosen?.inputHash)) throw reused();
         return;
       }
       mismatch = await this.#batcher.add(keys.lane, { ...item, errorRevision: result?.modRevision ?? 0 }, remaining());

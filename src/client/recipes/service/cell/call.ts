@@ -75,6 +75,8 @@ export interface Earlier {
   readonly result?: Read | undefined;
   /** That of a waiting send with the ID. */
   readonly marker?: Read | undefined;
+  /** See `aliasResultsOf`. */
+  readonly aliasResults?: readonly (Read | undefined)[];
 }
 
 type State =
@@ -103,6 +105,8 @@ export class Call {
   readonly earlierFailures: number;
   /** Admits the direct writes of the tasks that outlast a run of its method. */
   readonly laterWrites = new SingleWriter();
+  /** The name that this worker's definition gives its method, which differs from `method` after a renaming. */
+  presentMethod: string;
   #state = WAITING;
   #refusal: unknown;
   #earlier = NOTHING_EARLIER;
@@ -116,6 +120,7 @@ export class Call {
     this.source = source;
     this.kind = KINDS[source.kind];
     this.method = method;
+    this.presentMethod = method;
     this.id = id;
     this.arrival = arrival;
     this.dueMs = dueMs;
@@ -225,7 +230,7 @@ export class Call {
   }
 
   finished(cell: string, endedMs: number, error: unknown): FinishedCall {
-    const { kind, method, id, runs, runMs, conflictingKey } = this;
+    const { kind, presentMethod: method, id, runs, runMs, conflictingKey } = this;
     return { kind, cell, method, id, waitMs: this.waitMs(endedMs), runs, runMs, conflictingKey, error };
   }
 }

@@ -60,6 +60,13 @@ export class Cell implements Resident, Gatherer {
     return false;
   }
 
+  /** The sends that a commit has left behind have waited already. */
+  #noteCommit(beganMs: number): void {
+    const [left] = this.backlog.sends.window.values();
+    const hasLeft = left !== undefined && left.arrival.atMs <= beganMs;
+    this.#committedMs = hasLeft ? Number.NEGATIVE_INFINITY : this.#environment.nowMs();
+  }
+
   resume(): void {
     this.#committedMs = Number.NEGATIVE_INFINITY;
     this.#start();
@@ -156,13 +163,14 @@ export class Cell implements Resident, Gatherer {
         if (this.backlog.hasWork()) {
           isGathering = this.#gathers();
           if (isGathering) break;
+          const beganMs = this.#environment.nowMs();
           const progress = await this.#step();
           idleSteps = progress === 'idle' ? idleSteps + 1 : 0;
           invariant(idleSteps < IDLE_STEPS_MAX, 'service: a cell has work, but nothing to commit');
           const hasFailed = progress === 'backOff' || progress === 'laneFailed';
           if (progress === 'laneFailed') recover ??= this.#lane.places.fail();
           if (progress === 'committed') {
-            this.#committedMs = this.#environment.nowMs();
+            this.#noteCommit(beganMs);
             failures = 0;
             recover?.();
             recover = undefined;

@@ -19,6 +19,7 @@ import type { Backlog } from '../cell/backlog.js';
 import type { Answer, Call } from '../cell/call.js';
 import type { Contents } from '../cell/contents.js';
 import type { Schedule } from '../cell/schedule.js';
+import { type Addressed, routeOf } from '../deploy/routes.js';
 import { contextOf } from '../method/context.js';
 import type { Misplaced } from '../method/misplaced.js';
 import { Run, type RunningCell, type Success } from '../method/run.js';
@@ -26,6 +27,7 @@ import type { Size } from '../method/state-use.js';
 import { isCopy, readOriginal, WITHDRAWN } from '../migration/upgrade.js';
 import type { Memory } from '../reads/memory.js';
 import { traceRun } from '../spans.js';
+import { deletionOf, isDeletedWith } from '../stored/deletion.js';
 import { objectOf } from '../stored/results.js';
 import { decodeSend } from '../stored/sends.js';
 import { type LaneAccess, resultLease } from '../worker/serving.js';
@@ -85,7 +87,7 @@ export class Batch implements RunningCell, CommitSource {
   readonly completed: { readonly call: Call; readonly answer: Answer }[] = [];
   /** The stored calls that direct ones with their IDs end. The watch may remove them from the cell before the response arrives. */
   twins: Map<Call, Call> | undefined;
-  /** Undefined until all calls have run. */
+  /** Undefined until all calls have run, and if they delete the cell. */
   wakeUp: WakeUpChange | undefined;
   /** The comparisons of the last request. */
   comparisons: readonly CompareInit[] = [];
@@ -97,6 +99,8 @@ export class Batch implements RunningCell, CommitSource {
   /** A commit gets the smallest reserve of its calls. If it is refused, the cell commits them separately. */
   #reserve: SpaceReserve = SpaceReserve.FULL_RESERVE;
   #footprint: Footprint | undefined;
+  /** Such a batch has only one call. */
+  #deletesCell = false;
   /** The latest run, until all calls have run. */
   #run: Run | undefined;
   /** The batch takes no more calls from this time on. It is set when the first method starts, after the wait for a turn. */
@@ -151,6 +155,7 @@ export class Batch implements RunningCell, CommitSource {
 
   /** Whether memory lacks the commit until the watch delivers it. */
   get changesMemory(): boolean {
+    if (this.#deletesCell) return true;
     const { keys } = this.memory;
     const [watched, loaded] = [nameOfText(keys.lane.owner), nameOfText(keys.loaded)];
     for (const [name, { value }] of this.writes.latest) {
@@ -164,13 +169,21 @@ export class Batch implements RunningCell, CommitSource {
   async commit(waiting: Iterable<Call>): Promise<'committed' | 'conflict'> {
     await this.memory.unchanged(() => this.#fill(waiting));
     this.#run = undefined;
-    this.wakeUp = this.#moveWakeUp();
+    if (this.#deletesCell) await this.#addDeletion();
+    else this.wakeUp = this.#moveWakeUp();
     if (this.isEmpty) return 'committed';
     this.#footprint = new Footprint(this.lane.serving, this.memory.keys, this, this.#parts);
     for (const part of this.#parts) this.writes.include(() => part);
     const outcome = await this.#committer.commit();
     if (outcome === 'guardFailed') throw clientErrors.guardFailed();
     return outcome;
+  }
+
+  async #addDeletion(): Promise<void> {
+    const { keys } = this.memory;
+    for (const [name, { key }] of this.writes.latest)
+      if (isDeletedWith(keys, name)) this.writes.set(name, { key, value: undefined, lease: 0n });
+    this.#parts.push({ op: deletionOf(keys, this.#contents.wake?.value, await resultLease(this.lane.serving)) });
   }
 
   #moveWakeUp(): WakeUpChange {
@@ -265,6 +278,7 @@ export class Batch implements RunningCell, CommitSource {
 
   #answerWithoutRun(call: Call, precedent: Precedent): Answer | undefined {
     if (precedent.kind === 'idTaken') return failed(precedent.error);
+    if (precedent.kind === 'repeatedAsAlias') return { result: precedent.result };
     if (precedent.kind === 'none') return call.refusal === undefined ? undefined : failed(call.refusal);
     // If the result is an error, an earlier call of this commit has it.
     const earlier = this.completed.findLast((one) => one.call.kind === 'call' && one.call.name === call.name);
@@ -276,14 +290,21 @@ export class Batch implements RunningCell, CommitSource {
     const { serving, watch } = this.lane;
     const { environment } = serving.connection;
     const { cell } = this.memory.keys;
-    const request = call.kind === 'call' ? objectOf<{ input?: unknown }>(json) : decodeSend(call.kind, json);
+    const request = call.kind === 'call' ? objectOf<Omit<Addressed, 'method'>>(json) : decodeSend(call.kind, json);
     if (request === undefined || 'malformed' in request)
       return failed(
         serviceErrors.malformedCall(call.source.kind === 'direct' ? call.name : textOfName(call.source.name)),
       );
-    if (serving.queries.has(call.method)) return failed(serviceErrors.queryCalledAsMethod(call.method, cell));
-    const method = serving.methods.get(call.method);
-    if (method === undefined) return failed(serviceErrors.unknownMethod(call.method, cell));
+    const route = routeOf(serving.routes, call.method, request);
+    if (route === undefined) {
+      const isQuery = serving.queries.has(call.method);
+      return failed((isQuery ? serviceErrors.queryCalledAsMethod : serviceErrors.unknownMethod)(call.method, cell));
+    }
+    const { forms } = route;
+    call.presentMethod = route.name;
+    if (forms.usableOf(request.input) === undefined)
+      return failed(serviceErrors.inputOfOtherVersion(cell, forms.mismatchOf(request.input)));
+    if (call.dueMs === undefined) serving.formerUses.note(route, call.method, request);
     if (this.#endMs === undefined) {
       await takeTurn(environment);
       this.#endMs = environment.nowMs() + BATCH_MS_MAX;
@@ -297,7 +318,7 @@ export class Batch implements RunningCell, CommitSource {
     try {
       const { result } = await traceRun(serving, { cell, call, stored: request, notAnError: POSTPONED }, (trace) => {
         run.trace = trace;
-        const performed = run.perform(contextOf(this, run), (context) => method(context, request.input));
+        const performed = run.perform(contextOf(this, run), (context) => route.run(context, forms.open(request.input)));
         return performed.then((success) => this.#admit(run, success));
       });
       endRun(environment.nowMs());
@@ -312,9 +333,11 @@ export class Batch implements RunningCell, CommitSource {
   #admit(run: Run, success: Success): Success {
     const attempt = internalsOf(run.tx);
     const parts = this.hasParts || success.parts.length > 0 ? [...this.#parts, ...success.parts] : undefined;
-    const needsOwnCommit = parts !== undefined && needSeparateCommits(this.lane.serving.connection, parts, attempt);
+    const needsOwnCommit =
+      run.deletesCell || (parts !== undefined && needSeparateCommits(this.lane.serving.connection, parts, attempt));
     if (this.completed.length > 0 && (needsOwnCommit || this.#recreatesKey(attempt.writes))) throw POSTPONED;
     if (needsOwnCommit) this.#endMs = Number.NEGATIVE_INFINITY;
+    this.#deletesCell = run.deletesCell;
     this.#limitReserve(reserveFor(this, run, success));
     for (const [name, write] of attempt.writes.latest) {
       const lease = write.lease ?? this.writes.latest.get(name)?.lease;

@@ -5,8 +5,10 @@ import { nameOf, nameOfText } from '../../../base/bytes.js';
 import { uniqueId } from '../../../base/random.js';
 import { op } from '../../../kv/txn.js';
 import type { Call, Earlier } from '../cell/call.js';
+import { aliasesOf } from '../deploy/routes.js';
 import { carriedHash } from '../stored/input-hash.js';
 import type { CellKeys } from '../stored/keys.js';
+import { objectOf } from '../stored/results.js';
 import type { LaneAccess } from '../worker/serving.js';
 
 /** A key that differs from what a commit has compared. */
@@ -46,12 +48,17 @@ export async function findDifferences(
   return (await Promise.all(found)).flat();
 }
 
+/** The keys of the results of a chosen ID under the later names of its method. */
+export const aliasResultsOf = (keys: CellKeys, { json, method, id }: Call): string[] =>
+  [...new Set(aliasesOf(objectOf(json) ?? {}))].filter((name) => name !== method).map((name) => keys.result(name, id));
+
 export async function readEarlier(lane: LaneAccess, keys: CellKeys, call: Call): Promise<Earlier> {
   const hasChosenId = call.kind !== 'timer' && carriedHash(call.json) !== undefined;
   if (call.kind !== 'call' && !hasChosenId) return {};
-  const [[result], [marker]] = await Promise.all([
+  const [[result], [marker], ...ofAliases] = await Promise.all([
     read(lane, op.get(keys.result(call.method, call.id))),
     hasChosenId ? read(lane, op.get(keys.ids + call.name)) : [],
+    ...(hasChosenId ? aliasResultsOf(keys, call) : []).map((key) => read(lane, op.get(key))),
   ]);
-  return { result, marker };
+  return { result, marker, aliasResults: ofAliases.map(([one]) => one) };
 }

@@ -2,16 +2,19 @@
 
 import { serviceErrors } from '../../../../errors/service.js';
 import { keyOfName, nameOfText, textOfName } from '../../../base/bytes.js';
+import { wallMs } from '../../../base/environment.js';
 import type { Read } from '../../../stm/read-set.js';
 import { utf8 } from '../../shared/reader.js';
 import type { Answer, Call, StoredSource } from '../cell/call.js';
 import { assume } from '../method/cached-reads.js';
 import type { RunningCell } from '../method/run.js';
 import { afterFailure } from '../stored/failures.js';
-import { carriedHash, isOfOtherInput } from '../stored/input-hash.js';
+import { areOfOneInput, carriedHash, isOfOtherInput } from '../stored/input-hash.js';
 import { encodeError, isCrashError, isFailure, withFields } from '../stored/results.js';
-import { decodeSend, encodeSend, type SendKind } from '../stored/sends.js';
+import { decodeSend, encodeSend, type SendKind, type SendRecord } from '../stored/sends.js';
 import { stampOf } from '../stored/stamps.js';
+import { nextTickMs } from '../stored/timer-times.js';
+import { aliasResultsOf } from './conflicts.js';
 
 /** A method may throw any value, also undefined. */
 export const failed = (error: unknown): Answer => ({
@@ -24,10 +27,13 @@ export type Precedent =
   | { readonly kind: 'none' }
   /** Its ID has this result, which ends it too. */
   | { readonly kind: 'repeated'; readonly result: Uint8Array }
+  /** Its ID has succeeded under another name of its method. */
+  | { readonly kind: 'repeatedAsAlias'; readonly result: Uint8Array }
   /** Its ID is in use with another input. */
   | { readonly kind: 'idTaken'; readonly error: Error };
 
 const NONE: Precedent = { kind: 'none' };
+const NO_NAMES: readonly string[] = [];
 
 export class Receipt {
   readonly json: Call['json'];
@@ -39,6 +45,8 @@ export class Receipt {
   readonly #inputHash: string | undefined;
   /** The `nameOf` the key of its result. A timer has none, and a send only with a chosen ID. */
   readonly #result: string | undefined;
+  /** The same under the later names of a renamed method, which newer callers use. */
+  readonly #aliasResults: readonly string[];
 
   /** `twin` is the stored call with the ID of a direct one. */
   constructor(cell: RunningCell, call: Call, twin: Call | undefined) {
@@ -52,6 +60,7 @@ export class Receipt {
     this.#inputHash = call.kind === 'timer' ? undefined : carriedHash(this.json);
     const hasResult = call.kind === 'call' || this.#inputHash !== undefined;
     this.#result = hasResult ? nameOfText(keys.result(call.method, call.id)) : undefined;
+    this.#aliasResults = this.#inputHash === undefined ? NO_NAMES : aliasResultsOf(keys, call).map(nameOfText);
   }
 
   get hasResult(): boolean {
@@ -81,10 +90,15 @@ export class Receipt {
     }
     // After an error a call runs again, unless that error is from this commit and has replaced the stored call.
     if (result !== undefined && source.kind === 'call' && !this.isStored) return { kind: 'repeated', result };
+    for (const [i, aliasResult] of this.#aliasResults.entries()) {
+      const other = assume(cell, aliasResult, earlier.aliasResults?.[i]);
+      if (other !== undefined && !isFailure(other))
+        return isOfOtherInput(other, this.#inputHash) ? idTaken() : { kind: 'repeatedAsAlias', result: other };
+    }
     if (kind !== 'call' || this.#inputHash === undefined) return NONE;
     // The call's success would end a send with its ID.
     const marker = assume(cell, this.#marker, earlier.marker);
-    return marker !== undefined && utf8(marker) !== this.#inputHash ? idTaken() : NONE;
+    return marker !== undefined && !areOfOneInput(utf8(marker), this.#inputHash) ? idTaken() : NONE;
   }
 
   /** Adds the writes that store `answer`, and returns it as it is stored. `lease` is that of the result, if it has one. */
@@ -93,13 +107,29 @@ export class Receipt {
     if (kind !== 'call' && source.kind !== 'direct' && answer.error !== undefined)
       return this.#recordFailure(kind, source, answer, precedent);
     // The method of a timer may have set it again.
-    if (this.isStored) this.#write(this.#name, undefined);
+    if (this.isStored) this.#write(this.#name, kind === 'timer' ? this.#nextTick() : undefined);
     if (this.#result === undefined) return answer;
     if (kind === 'send') this.#write(this.#marker, undefined);
     const inputHash = this.#inputHash;
-    if (precedent.kind !== 'repeated')
-      this.#write(this.#result, inputHash ? withFields(answer.result, { inputHash }) : answer.result, lease);
+    if (precedent.kind === 'repeated') return answer;
+    const result =
+      inputHash && precedent.kind !== 'repeatedAsAlias' ? withFields(answer.result, { inputHash }) : answer.result;
+    this.#write(this.#result, result, lease);
+    if (precedent.kind === 'none' && answer.error === undefined)
+      for (const name of this.#aliasResults) this.#write(name, result, lease);
     return answer;
+  }
+
+  /** All ticks that have passed count as the one that has just run. */
+  #nextTickMs({ repeat, dueMs = 0 }: SendRecord): number | undefined {
+    return repeat && nextTickMs(repeat, Math.max(dueMs, wallMs(this.#cell.lane.serving.connection.environment)));
+  }
+
+  /** The value of a timer after a success, if it repeats. */
+  #nextTick(): Uint8Array | undefined {
+    const { failures: _failures, error: _error, made: _made, ...record } = decodeSend('timer', this.json);
+    const dueMs = this.#nextTickMs(record);
+    return dueMs === undefined ? undefined : encodeSend({ ...record, dueMs });
   }
 
   /** A send becomes a retry, and a retry or a timer is rewritten. After the last attempt, each becomes a dead letter. */
@@ -112,11 +142,14 @@ export class Receipt {
     const made = record.made ?? stampOf(revision, record.order ?? lane.serving.nextOrder(), '');
     const { connection, retryPolicy } = lane.serving;
     const next = afterFailure(connection.environment, { ...record, made }, answer.error, mayRetry, retryPolicy);
-    const isDeadLetter = next.dueMs === undefined;
+    // A timer that repeats goes on at its next tick, whatever has become of this one.
+    const tickMs = mayRetry && kind === 'timer' ? this.#nextTickMs(record) : undefined;
+    const dueMs = tickMs === undefined ? next.dueMs : Math.min(tickMs, next.dueMs ?? tickMs);
+    const isDeadLetter = dueMs === undefined;
     const live = kind === 'timer' ? textOfName(this.#name) : memory.keys.retries + name;
     const dead = `${memory.keys.dead}${kind === 'timer' ? `timers/${id}` : `sends/${name}`}`;
     this.#write(this.#name, undefined);
-    this.#write(nameOfText(isDeadLetter ? dead : live), encodeSend(next));
+    this.#write(nameOfText(isDeadLetter ? dead : live), encodeSend({ ...next, dueMs }));
     return { ...answer, isDeadLetter };
   }
 

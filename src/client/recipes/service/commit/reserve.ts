@@ -21,7 +21,7 @@ export function reserveFor(
   { result, parts }: Success,
 ): SpaceReserve {
   const { source, kind } = run.call;
-  let [puts, deletions, bytes, growth] = [parts.length, 0, result.length, 0];
+  let [puts, deletions, bytes, growth] = [parts.length, Number(run.deletesCell), result.length, 0];
   for (const [name, { value }] of internalsOf(run.tx).writes.latest) {
     const isTimer = schedule.covers(name);
     // The deletion of a timer that does not exist, or of its dead letter, is only a precaution.

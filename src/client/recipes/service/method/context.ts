@@ -2,12 +2,12 @@
 
 import { check } from '../../../base/arguments.js';
 import { AttemptCollection } from '../../../collection/attempt.js';
-import { Codec, type Schema } from '../../../collection/codec.js';
+import type { Codec } from '../../../collection/codec.js';
 import { asLibraryRead } from '../../../connection/direct-reads.js';
 import { internalsOf } from '../../../stm/internals.js';
 import type { StmAttempt } from '../../../stm/stm.js';
 import { resourceId } from '../../ownership/context.js';
-import type { CellValues } from '../definition.js';
+import { type CellValues, codecOf } from '../definition.js';
 import type { Memory } from '../reads/memory.js';
 import { CellView } from '../reads/view.js';
 import { type CellKeys, keysOf } from '../stored/keys.js';
@@ -42,7 +42,7 @@ function checkedValues(tx: StmAttempt, values: CellValues<unknown>, check: () =>
 
 /** The collections of a cell. `ofState` makes those of its `state`. */
 function collectionsOf(
-  { state, stored, connection }: Serving,
+  serving: Serving,
   tx: StmAttempt,
   keys: CellKeys,
   misplaced: Misplaced,
@@ -50,12 +50,12 @@ function collectionsOf(
   codecs?: RunningCell['codecs'],
   into: Record<string, unknown> = {},
 ): Record<string, unknown> {
-  for (const [name, schema] of state) {
-    const create = (): Codec<unknown> => new Codec(`${keys.state}${name}/`, schema, undefined, true);
+  for (const name of serving.state.keys()) {
+    const create = (): Codec<unknown> => codecOf(serving, keys, 'state', name);
     into[name] = ofState(codecs?.getOrInsertComputed(name, create) ?? create());
   }
-  for (const [name, schema] of stored)
-    into[name] = new AttemptCollection(tx, connection, new Codec(`${keys.stored}${name}/`, schema));
+  for (const name of serving.stored.keys())
+    into[name] = new AttemptCollection(tx, serving.connection, codecOf(serving, keys, 'stored', name));
   for (const [name, error] of misplaced) into[name] = refusing(error);
   return into;
 }
@@ -64,7 +64,7 @@ function collectionsOf(
 export function contextOf(cell: RunningCell, run: Run): object {
   const { lane, memory, misplaced } = cell;
   const { tx } = run;
-  const { send, timers } = new Outgoing(cell, run);
+  const { send, timers, deleteCell } = new Outgoing(cell, run);
   const context = {
     cell: memory.keys.cell,
     token: lane.resource.token,
@@ -72,6 +72,7 @@ export function contextOf(cell: RunningCell, run: Run): object {
     tx,
     send,
     timers,
+    deleteCell,
     peek: (other: string) => internalsOf(tx).misuse.asRead(asLibraryRead(() => peek(cell, run, other))),
     inCell: (other: string) => inCell(cell, run, other),
   };
@@ -109,9 +110,9 @@ async function peek(own: RunningCell, run: Run, cell: string): Promise<object> {
   const isOwn = keys === own.memory.keys;
   const memory: Memory = isOwn ? own.memory : await run.awaitStore(serving.recent(keys));
   const misplaced = isOwn ? own.misplaced : await run.misplacedIn(keys);
-  const viewOf = ([name, schema]: [string, Schema]): [string, object] => {
+  const viewOf = (name: string): [string, object] => {
     const error = misplaced.get(name);
-    return [name, error ? refusing(error) : new CellView(memory, new Codec(`${keys.state}${name}/`, schema), run.tx)];
+    return [name, error ? refusing(error) : new CellView(memory, codecOf(serving, keys, 'state', name), run.tx)];
   };
-  return Object.fromEntries(Array.from(serving.state, viewOf));
+  return Object.fromEntries(Array.from(serving.state.keys(), viewOf));
 }

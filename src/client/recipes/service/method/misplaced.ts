@@ -6,10 +6,9 @@ import type { RpcError } from '../../../../errors.js';
 import { prefixEnd } from '../../../base/bytes.js';
 import type { CallOptions } from '../../../connection/options.js';
 import { op } from '../../../kv/txn.js';
-import type { Definition } from '../definition.js';
+import type { Definition, Place } from '../definition.js';
 import type { CellKeys } from '../stored/keys.js';
 
-export type Place = 'state' | 'stored';
 type Places = Pick<Definition, Place>;
 
 /** The error for each such collection, by its name. */

@@ -8,12 +8,13 @@ import { storedKey } from '../../../connection/namespace.js';
 import { type AttemptInternals, checkAttempt, internalsOf } from '../../../stm/internals.js';
 import type { StmAttempt } from '../../../stm/stm.js';
 import type { GroupAccess } from '../../ownership/context.js';
-import { delay } from '../../shared/delays.js';
 import { callId, cellName } from '../caller/request.js';
 import type { Send, Timers } from '../definition.js';
+import { address, type Route } from '../deploy/routes.js';
 import { type CellKeys, keysOf } from '../stored/keys.js';
-import { encodeNewSend, type TimedWrite } from '../stored/sends.js';
+import { decodeSend, encodeNewSend, type TimedWrite } from '../stored/sends.js';
 import { stampOf } from '../stored/stamps.js';
+import { firstTickOf, type TimerTime } from '../stored/timer-times.js';
 import { assume } from './cached-reads.js';
 import type { Run, RunningCell } from './run.js';
 
@@ -29,14 +30,14 @@ export function senderIn(
   tx: Sending,
   { connection, layout }: GroupAccess,
   cell: string,
-): (method: string, input: unknown) => void {
+): (route: Route, input: unknown) => void {
   checkAttempt(tx, connection);
   const [outgoing, own] = [tx[SEND_TO], internalsOf(tx).connection];
   if (outgoing === undefined || own === undefined)
     throw new TypeError('sendIn takes the tx of a method: elsewhere, use send with an id');
   if (Buffer.compare(storedKey(own, layout.group), storedKey(connection, layout.group)) !== 0)
     throw new TypeError('a method can send only to a service in its own namespace');
-  return (method, input) => outgoing.sendTo(keysOf(layout, cell), method, input);
+  return (route, input) => outgoing.sendTo(keysOf(layout, cell), route, input);
 }
 
 export class Outgoing {
@@ -54,21 +55,29 @@ export class Outgoing {
   readonly send: Send = (cell: string, method: unknown, input?: unknown, ...rest: unknown[]): void => {
     trailingOptions(rest, {});
     check('cell', cell, cellName);
-    this.sendTo(keysOf(this.#cell.lane.serving.layout, cell), this.#nameOf(method), input);
+    this.sendTo(keysOf(this.#cell.lane.serving.layout, cell), this.#routeOf(method), input);
   };
 
   readonly timers: Timers = {
-    set: (name: string, delayMs: number, method: unknown, input?: unknown, ...rest: unknown[]): void => {
+    set: (name: string, when: TimerTime, method: unknown, input?: unknown, ...rest: unknown[]): void => {
       trailingOptions(rest, {});
-      this.#setTimer(name, delayMs, method, input);
+      this.#setTimer(name, when, method, input);
     },
     cancel: (name) => this.#cancelTimer(name),
     has: (name) => this.#hasTimer(name),
   };
 
-  sendTo({ sends }: CellKeys, method: string, input: unknown): void {
+  readonly deleteCell = (...rest: unknown[]): void => {
+    if (rest.length > 0) throw new TypeError("deleteCell takes no argument: it deletes the method's own cell");
+    // It throws if the method has returned.
+    this.#attempt.misuse.onWrite(nameOfText(this.#cell.memory.keys.state));
+    this.#run.deletesCell = true;
+  };
+
+  sendTo({ sends }: CellKeys, route: Route, input: unknown): void {
     const { serving, watch } = this.#cell.lane;
-    const value = encodeNewSend({ input, ...this.#run.trace });
+    const { method, ...request } = address(route, input);
+    const value = encodeNewSend({ ...request, ...this.#run.trace });
     // Sends that keep an old revision would pass all others of a backlog, and the calls that wait for those.
     const revision = Math.max(watch.revision, watch.committedRevision);
     const stamp = stampOf(revision, serving.nextOrder(), uniqueId(serving.connection.environment));
@@ -79,9 +88,9 @@ export class Outgoing {
     this.#attempt.write(name, { key: keyOfName(name), value, lease: 0n });
   }
 
-  #nameOf(method: unknown): string {
-    const name = this.#cell.lane.serving.methodNames.get(method);
-    if (name !== undefined) return name;
+  #routeOf(method: unknown): Route {
+    const route = this.#cell.lane.serving.methodNames.get(method);
+    if (route !== undefined) return route;
     throw refusal('method', method, {
       takes: 'one of the methods of the service, such as this.expire (for another service, use its sendIn)',
     });
@@ -98,16 +107,17 @@ export class Outgoing {
     return (written === undefined ? this.#cell.schedule.get(key) : written.value) !== undefined;
   }
 
-  /** A timer has no trace context, because one that sets itself again would make a trace without an end. */
-  #setTimer(timer: string, delayMs: number, method: unknown, input: unknown): void {
+  /** A timer only links to the run's span. As its child, one that sets itself again would make a trace without an end. */
+  #setTimer(timer: string, when: TimerTime, method: unknown, input: unknown): void {
     const { lane, memory, schedule } = this.#cell;
     const key = this.#keyOf(timer);
     const isNew = !this.#exists(key);
     if (isNew && schedule.timerCount + this.#run.addedTimers >= TIMERS_MAX)
       throw serviceErrors.tooManyTimers(memory.keys.cell, TIMERS_MAX);
-    check('delayMs', delayMs, delay);
-    const dueMs = Math.ceil(this.#run.now + delayMs);
-    const value = encodeNewSend({ method: this.#nameOf(method), input, dueMs, order: lane.serving.nextOrder() });
+    const { dueMs, repeat } = firstTickOf(when, this.#run.now);
+    const { method: name, aliases, input: stored } = address(this.#routeOf(method), input);
+    const [link, order] = [this.#run.trace['traceparent'], lane.serving.nextOrder()];
+    const value = encodeNewSend({ method: name, aliases, input: stored, dueMs, order, repeat, link });
     const write: TimedWrite = { key: keyOfName(key), value, lease: 0n, dueMs };
     this.#attempt.write(key, write);
     this.#run.addedTimers += Number(isNew);
@@ -134,7 +144,8 @@ export class Outgoing {
     const key = this.#keyOf(timer);
     const { source } = this.#run.call;
     const isRunning = source.kind === 'timer' && source.name === key;
-    if (isRunning && !this.#attempt.writes.latest.has(key)) return false;
+    if (isRunning && !this.#attempt.writes.latest.has(key))
+      return decodeSend('timer', source.entry.json).repeat !== undefined;
     return assume(this.#attempt, key, this.#cell.schedule.get(key)) !== undefined;
   }
 }

@@ -71,6 +71,7 @@ export class Run {
   /** The trace context of the run. */
   trace: CallMetadata = {};
   hasTimedOut = false;
+  deletesCell = false;
   /** The error of a read that has failed for an outage, or the timeout if a slow read has caused it. */
   outage: unknown;
   readonly #cell: RunningCell;

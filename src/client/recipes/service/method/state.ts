@@ -10,6 +10,7 @@ import { when } from '../../../kv/txn.js';
 import { type AttemptInternals, internalsOf } from '../../../stm/internals.js';
 import type { StmAttempt } from '../../../stm/stm.js';
 import type { Memory, Table } from '../reads/memory.js';
+import { notDeletedSince } from '../stored/deletion.js';
 import { assume, assumeJson, writtenNames } from './cached-reads.js';
 import type { StateUse } from './state-use.js';
 
@@ -190,9 +191,10 @@ export class CellCollection<T, Input = T> {
 
   #compareAll(): void {
     const { prefix } = this.#codec;
-    this.#internals.reads.expect(prefix, () =>
-      when.all(when.modRevision(prefix, '<', this.#memory.revision + 1), prefixEnd(prefix)),
-    );
+    const { reads } = this.#internals;
+    const { keys, revision } = this.#memory;
+    reads.expect(prefix, () => when.all(when.modRevision(prefix, '<', this.#memory.revision + 1), prefixEnd(prefix)));
+    reads.expect(keys.state, () => notDeletedSince(keys, revision));
   }
 }
 

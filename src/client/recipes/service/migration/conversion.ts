@@ -129,18 +129,10 @@ function oldKeyOf(entry: Entry): RequestOpInit[] {
   return [hasValue(entry) ? put(kv.key, TOMBSTONE, kv) : op.delete(kv.key)];
 }
 
-/**
- * A value that an old program has put after the migration. A new program may have deleted it since, so it stays where it is unless the
- * store shows the order. A collection of `state` records its last deletion, and one of `stored` records none.
- */
+/** A value that an old program has put after the migration. If its new key is missing, a new program may have deleted it since, so it stays. */
 function moveLateValue({ layout }: Converting, entry: Entry): RequestOpInit {
-  const { kv, name } = entry;
-  const prefix = keysOf(layout, entry.cell)[entry.kind === 'state' ? 'state' : 'stored'];
-  const key = under(prefix, entry);
-  const marker = under(prefix, { ...entry, name: name.slice(0, name.indexOf('/') + 1) });
-  const create = onlyIf([when.modRevision(marker, '<', kv.modRevision)], put(key, kv.value, kv), op.delete(kv.key));
-  const failure = [unlessNewer(key, entry), op.delete(kv.key)];
-  return { requestTxn: { compare: [when.missing(key)], success: entry.kind === 'state' ? [create] : [], failure } };
+  const key = under(keysOf(layout, entry.cell)[entry.kind === 'state' ? 'state' : 'stored'], entry);
+  return onlyIf([when.exists(key)], unlessNewer(key, entry), op.delete(entry.kv.key));
 }
 
 function newKeysOf(converting: Converting, entry: Entry, order: number): RequestOpInit[] {

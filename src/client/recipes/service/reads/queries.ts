@@ -11,7 +11,6 @@ import { prefixRange } from '../../../base/bytes.js';
 import { waitForShared } from '../../../base/cancellation.js';
 import { wallMs } from '../../../base/environment.js';
 import { sharingTimeout } from '../../../base/serial.js';
-import { Codec } from '../../../collection/codec.js';
 import { unwrap } from '../../../collection/decoded.js';
 import { CALL_TIMEOUT_MS_DEFAULT, type CallOptions } from '../../../connection/options.js';
 import { readFitting } from '../../../kv/paged-range.js';
@@ -22,7 +21,7 @@ import { SingleWriter } from '../../../stm/writes-beside.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { isKnownAsHexkeep } from '../../shared/server-kind.js';
 import { serviceCallOptions } from '../caller/request.js';
-import type { Definition } from '../definition.js';
+import { codecOf, type Definition } from '../definition.js';
 import { findMisplaced, type Misplaced, type Probe, refusing } from '../method/misplaced.js';
 import { withoutDirectWrites } from '../method/scope.js';
 import type { UpgradeGate } from '../migration/upgrade.js';
@@ -127,7 +126,7 @@ export class Queries {
   }
 
   #contextOf(
-    { state, stored }: Definition,
+    definition: Definition,
     memory: Memory,
     revision: number,
     remaining: () => CallOptions,
@@ -137,10 +136,10 @@ export class Queries {
     const { connection, kv } = this.#access;
     const { keys } = memory;
     const context: Record<string, unknown> = { cell: keys.cell, now: wallMs(connection.environment) };
-    for (const [name, schema] of state)
-      context[name] = new CellView(memory, new Codec(`${keys.state}${name}/`, schema));
-    for (const [name, schema] of stored) {
-      const codec = new Codec(`${keys.stored}${name}/`, schema);
+    for (const name of definition.state.keys())
+      context[name] = new CellView(memory, codecOf(definition, keys, 'state', name));
+    for (const name of definition.stored.keys()) {
+      const codec = codecOf(definition, keys, 'stored', name);
       const get = async (id: string): Promise<unknown> => {
         const found = await kv.get(codec.keyOf(id), { ...remaining(), revision });
         return found && unwrap(await codec.decode(id, found.value));

@@ -6,6 +6,7 @@
 
 import { hash } from 'node:crypto';
 import { record } from '../../../base/arguments.js';
+import { formsOf } from '../deploy/forms.js';
 import { objectOf } from './results.js';
 
 /** These are 132 bits. */
@@ -17,10 +18,26 @@ const withSortedProperties = (_name: string, value: unknown): unknown =>
     ? Object.fromEntries(Object.entries(value as object).sort(([a], [b]) => (a < b ? -1 : 1)))
     : value;
 
-/** Hashes the input of a call or a send in its stored form. The order of an object's properties does not count. */
+/**
+ * Hashes the input of a call or a send in its stored form. The order of an object's properties does not count. An input with versions gets a list of
+ * `VERSION:HASH`.
+ */
 export function hashOfInput(json: Uint8Array): string {
   const { input } = objectOf<{ input?: unknown }>(json) ?? {};
-  return hash('sha256', JSON.stringify({ input }, withSortedProperties), 'base64url').slice(0, HASH_CHARS);
+  const hashes = formsOf(input).map(({ version, value }) => {
+    const digest = hash('sha256', JSON.stringify({ input: value }, withSortedProperties), 'base64url');
+    return (version === 1 ? '' : `${version}:`) + digest.slice(0, HASH_CHARS);
+  });
+  return hashes.join();
+}
+
+const versionOf = (one: string): string => one.slice(0, one.indexOf(':') + 1);
+
+/** Whether two hashes agree in the newest version that both have. An older one may lack what tells two inputs apart. */
+export function areOfOneInput(some: string, other: string | undefined): boolean {
+  const others = other?.split(',') ?? [];
+  const newest = some.split(',').findLast((one) => others.some((each) => versionOf(each) === versionOf(one)));
+  return newest !== undefined && others.includes(newest);
 }
 
 /** The hash that a call, a send or a result carries. Most have none, and are not parsed. */
@@ -33,4 +50,4 @@ export function carriedHash(json: Uint8Array | string): string | undefined {
 
 /** Whether `result` is known to be that of another input than the one with `inputHash`. */
 export const isOfOtherInput = (result: Uint8Array, inputHash: string | undefined): boolean =>
-  inputHash !== undefined && (carriedHash(result) ?? inputHash) !== inputHash;
+  inputHash !== undefined && !areOfOneInput(carriedHash(result) ?? inputHash, inputHash);

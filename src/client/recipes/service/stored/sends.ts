@@ -7,6 +7,7 @@ import type { TraceFields } from '../../../connection/trace-parent.js';
 import type { Write } from '../../../stm/write-set.js';
 import { splitName } from './keys.js';
 import { objectOf } from './results.js';
+import type { TimerRepeat } from './timer-times.js';
 
 const MALFORMED_BYTES_MAX = 300;
 /** A record must still fit in a request, by default of 1.5 MiB, when a failure has enlarged it. */
@@ -19,6 +20,11 @@ export interface SendRecord extends TraceFields {
   readonly input?: unknown;
   /** Only a timer has it. The method of a send is part of its key. */
   readonly method?: string | undefined;
+  /** The later names of a renamed method. */
+  readonly aliases?: readonly string[] | undefined;
+  readonly repeat?: TimerRepeat | undefined;
+  /** For a timer, the `traceparent` of the run that has set it. */
+  readonly link?: string | undefined;
   /** Orders the timers and retries that have one due time and one revision. */
   readonly order?: number | undefined;
   /** The program has chosen the ID of the send, so it stores a result like a call. See input-hash.ts. */

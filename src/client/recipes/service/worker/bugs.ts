@@ -51,7 +51,7 @@ export function bugReporter(
 /** It also warns in a worker with `onError`, which cannot tell the last attempt from the others. */
 export function deadLetterWarner({ connection, layout }: GroupAccess): (call: Call, cell: string) => void {
   const warnedMs = new Map<string, number>();
-  return ({ method, kind, answer }, cell) => {
+  return ({ presentMethod: method, kind, answer }, cell) => {
     const nowMs = connection.environment.nowMs();
     for (const [name, atMs] of warnedMs) if (nowMs - atMs >= DEAD_LETTER_WARNING_MS) warnedMs.delete(name);
     if (warnedMs.has(method)) return;

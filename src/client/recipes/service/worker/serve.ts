@@ -13,6 +13,8 @@ import { serviceCallOptions } from '../caller/request.js';
 import type { FinishedCall } from '../cell/call.js';
 import { SharedCommits } from '../commit/shared-commits.js';
 import type { Definition } from '../definition.js';
+import { admitDefinition } from '../deploy/check.js';
+import { FormerUses, namesOf } from '../deploy/running.js';
 import { PlaceChecks } from '../method/misplaced.js';
 import { adoptCell, prepareGroup } from '../migration/upgrade.js';
 import type { Memory } from '../reads/memory.js';
@@ -22,7 +24,7 @@ import { Budget, MEMORY_BYTES_DEFAULT } from './budget.js';
 import { bugReporter, deadLetterWarner, type FailedCall } from './bugs.js';
 import { Gathering } from './gathering.js';
 import { type Lane, serveLane } from './lane.js';
-import { namesOf, refuseOtherService } from './one-service.js';
+import { refuseOtherService } from './one-service.js';
 import { CallReporter, type Waiting } from './reporter.js';
 import type { Serving } from './serving.js';
 import { linkToTestCluster } from './test-link.js';
@@ -87,6 +89,7 @@ function servingOf(
     ...group,
     ...definition,
     gathering: new Gathering(group.connection.environment),
+    formerUses: new FormerUses(group),
     budget: new Budget(group.connection.environment, memoryBytes),
     commits: new SharedCommits(group),
     places: new PlaceChecks(definition, group.queries.probe),
@@ -120,6 +123,7 @@ export async function serve(group: SharedGroup, definition: Definition, options:
   const names = namesOf(definition);
   await refuseOtherService(group, names);
   await prepareGroup(group, closed);
+  await admitDefinition(group, definition, closed);
 
   let sessions = 0;
   /** A restore or a deletion may have taken the lanes away since the last session. */
@@ -147,5 +151,5 @@ export async function serve(group: SharedGroup, definition: Definition, options:
     await worker.close().catch(serving.report);
     throw error;
   });
-  return new CellWorker(group, lanes, worker);
+  return new CellWorker(group, definition, lanes, worker);
 }

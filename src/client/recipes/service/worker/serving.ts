@@ -7,6 +7,7 @@ import type { Call, FinishedCall } from '../cell/call.js';
 import type { Doubts } from '../cell/doubts.js';
 import type { SharedCommits } from '../commit/shared-commits.js';
 import type { Definition } from '../definition.js';
+import type { FormerUses } from '../deploy/running.js';
 import type { PlaceChecks } from '../method/misplaced.js';
 import type { Memory } from '../reads/memory.js';
 import type { Expiry } from '../stored/expiry.js';
@@ -23,6 +24,7 @@ import type { CallReporter } from './reporter.js';
 export interface Serving extends GroupAccess, Definition {
   readonly budget: Budget;
   readonly gathering: Gathering;
+  readonly formerUses: FormerUses;
   readonly expiry: Expiry;
   readonly reads: LaneReads;
   readonly commits: SharedCommits;

@@ -1,31 +1,38 @@
 // A process's membership in the group of a service.
 
 import { serviceErrors } from '../../../../errors/service.js';
-import { check, keySegment } from '../../../base/arguments.js';
+import { atLeast, check, checkOptions, keySegment } from '../../../base/arguments.js';
 import { waitForShared } from '../../../base/cancellation.js';
 import type { Sync } from '../../../base/sync.js';
 import { admitDirectWrite } from '../../../connection/direct-writes.js';
 import type { CallOptions } from '../../../connection/options.js';
 import { laneOf } from '../../ownership/lanes.js';
 import type { OwnershipWorker } from '../../ownership/worker.js';
-import { cellName, requestOf, type ServiceCallOptions, unsentError } from '../caller/request.js';
+import { cellName, requestOf, type ServiceCallOptions, serviceCallOptions, unsentError } from '../caller/request.js';
+import type { Definition } from '../definition.js';
+import { wrapped } from '../deploy/forms.js';
+import { type Addressed, address, namesIn } from '../deploy/routes.js';
 import { refusalOfCall } from '../method/scope.js';
 import type { SharedGroup } from '../shared-group.js';
 import { traceCall } from '../spans.js';
 import type { Request } from '../stored/results.js';
 import type { Lane } from './lane.js';
 
+type HandleOptions = ServiceCallOptions & { readonly version?: number };
+
 /** Serves the cells of its share of the lanes until it or its client is closed. It recovers from every error. */
 export class CellWorker implements AsyncDisposable {
   readonly #group: SharedGroup;
+  readonly #definition: Definition;
   readonly #lanes: ReadonlyMap<string, Lane>;
   readonly #worker: OwnershipWorker;
   /** Whether the worker follows its lanes and their calls. It suits a readiness probe. */
   readonly sync: Sync;
 
   /** @internal */
-  constructor(group: SharedGroup, lanes: ReadonlyMap<string, Lane>, worker: OwnershipWorker) {
+  constructor(group: SharedGroup, definition: Definition, lanes: ReadonlyMap<string, Lane>, worker: OwnershipWorker) {
     this.#group = group;
+    this.#definition = definition;
     this.#lanes = lanes;
     this.#worker = worker;
     this.sync = worker.sync;
@@ -38,21 +45,37 @@ export class CellWorker implements AsyncDisposable {
 
   /**
    * Runs a call that a router has sent over the application's own transport. Pass the caller's `id`, because a router repeats
-   * requests. Rejects like a call through the store, or with UNAVAILABLE if the worker does not own the cell's lane.
+   * requests. Rejects like a call through the store, or with UNAVAILABLE if the worker does not own the cell's lane. While the
+   * method has a change with `up`, `version` must say which shape the input has.
    */
   handle(
     cell: string,
     method: string,
     input: unknown,
-    options: ServiceCallOptions & { readonly id: string },
+    options: ServiceCallOptions & { readonly id: string; readonly version?: number },
   ): Promise<unknown> {
     return refusalOfCall() ?? this.#handle(cell, method, input, options);
   }
 
-  async #handle(cell: string, method: string, input: unknown, options: ServiceCallOptions): Promise<unknown> {
+  /** The owner refuses a method or a version that it does not know, as it does for a stored call. */
+  #address(method: string, input: unknown, version: number | undefined): Addressed {
+    const route = this.#definition.routes.get(method);
+    if (route === undefined) return { method, input };
+    const { forms } = route;
+    if (version === undefined && forms.oldestRead < forms.version)
+      throw new TypeError(
+        `options.version is missing: the input of ${JSON.stringify(method)} may have versions ${forms.oldestRead} to ${forms.version}`,
+      );
+    if (version === undefined || version === forms.version) return address(route, input);
+    return { ...namesIn(route), input: wrapped([{ version, value: input }]) };
+  }
+
+  async #handle(cell: string, method: string, input: unknown, given: HandleOptions = {}): Promise<unknown> {
     check('cell', cell, cellName);
     check('method', method, keySegment);
-    const request = requestOf(this.#group.caller.newId, [cell, method], input, options);
+    checkOptions(given, { ...serviceCallOptions, version: atLeast(1) });
+    const { version, ...options } = given;
+    const request = requestOf(this.#group.caller.newId, cell, this.#address(method, input, version), options);
     const notOwner = (): Error => unsentError(cell, request, serviceErrors.notOwner(cell));
     const lane = this.#lanes.get(laneOf(cell));
     if (lane === undefined) throw notOwner();

@@ -1,9 +1,8 @@
-// What an operator does with the sends and timers of a cell: list them, and requeue or discard those that have failed.
+// What an operator does with the sends and timers of a cell: list, run or cancel them, and requeue or discard those that have failed.
 
-import type { KeyValue } from '../../../../../proto/gen/kv.js';
 import { type RequestOpInit, SpaceReserve } from '../../../../../proto/gen/rpc.js';
 import { afterEffect } from '../../../../errors.js';
-import { check, checkOptions, nonEmptyText } from '../../../base/arguments.js';
+import { check, checkOptions, record as isObject, nonEmptyText } from '../../../base/arguments.js';
 import { wallMs } from '../../../base/environment.js';
 import { NESTED_PER_TXN_MAX } from '../../../base/limits.js';
 import { uniqueId } from '../../../base/random.js';
@@ -14,9 +13,13 @@ import { type GroupAccess, resourceId } from '../../ownership/context.js';
 import { commitOnce } from '../../shared/commits.js';
 import { textAfter } from '../../shared/reader.js';
 import { entriesUnder } from '../../shared/space.js';
+import { formsOf } from '../deploy/forms.js';
+import { aliasesOf } from '../deploy/routes.js';
 import type { UpgradeGate } from '../migration/upgrade.js';
+import { itemsOf, type StoredWork, workOf } from '../stored/items.js';
 import { type CellKeys, keysOf, splitName } from '../stored/keys.js';
-import { decodeSend, encodeSend, parseSendKey, type SendKind, type SendRecord } from '../stored/sends.js';
+import { encodeSend, parseSendKey, type SendKind } from '../stored/sends.js';
+import type { TimerRepeat } from '../stored/timer-times.js';
 
 /** A request takes no more dead letters beyond this size. The default limit of a request is 1.5 MiB. */
 const REQUEST_BYTES_MAX = 512 * 1024;
@@ -26,16 +29,20 @@ const KINDS: readonly SendKind[] = ['send', 'timer'];
 
 /** A send or a timer that has not taken effect. */
 export interface SendStatus {
+  readonly cell: string;
   /** Identifies it in its cell: `sends/METHOD/ID` or `timers/NAME`. */
   readonly id: string;
   readonly kind: 'send' | 'timer';
   /** One that is `failed` has no attempts left. It is a dead letter, and stays until it is requeued or discarded. */
   readonly state: 'pending' | 'retrying' | 'failed';
-  /** Empty for a timer whose stored value is malformed. */
+  /** Its newest name. It is empty for a timer whose stored value is malformed. */
   readonly method: string;
+  /** In its newest shape. */
   readonly input: unknown;
   /** The time of its next attempt, in milliseconds since 1970. Undefined if it runs as soon as possible, or has failed. */
   readonly dueMs: number | undefined;
+  /** Set for a timer that repeats. */
+  readonly repeat?: TimerRepeat;
   /** The number of failed attempts. */
   readonly failures: number;
   /** Why the last attempt failed. */
@@ -43,15 +50,6 @@ export interface SendStatus {
 }
 
 type Remedy = 'requeue' | 'discard';
-
-/** A stored send or timer. */
-interface Entry {
-  readonly kind: SendKind;
-  /** `METHOD/ID` for a send, and the name of a timer. */
-  readonly name: string;
-  readonly kv: KeyValue;
-  readonly record: SendRecord;
-}
 
 /** What is kept of a dead letter until its turn. All their inputs together may not fit in memory. */
 interface Listed {
@@ -63,7 +61,7 @@ interface Listed {
   readonly order: number;
 }
 
-function listed({ kind, name, kv, record }: Entry): Listed {
+function listed({ kind, name, kv, record }: StoredWork): Listed {
   const bytes = KEYS_PER_LETTER * kv.key.length + kv.value.length;
   const made = typeof record.made === 'string' ? record.made : '';
   return { kind, name, modRevision: kv.modRevision, bytes, made, order: record.order ?? 0 };
@@ -72,21 +70,35 @@ function listed({ kind, name, kv, record }: Entry): Listed {
 const oldestFirst = (a: Listed, b: Listed): number =>
   Number(a.made > b.made) - Number(a.made < b.made) || a.modRevision - b.modRevision || a.order - b.order;
 
-function statusOf({ kind, name, record }: Entry, isDead: boolean): SendStatus {
-  const { input, dueMs, failures = 0, error } = record;
+function statusOf({ keys, id, kind, state, method, record }: StoredWork): SendStatus {
+  const { input, dueMs, repeat, failures = 0, error } = record;
   const liveState = failures > 0 ? 'retrying' : 'pending';
-  const timerMethod = typeof record.method === 'string' ? record.method : '';
   return {
-    id: `${kind}s/${name}`,
+    cell: keys.cell,
+    id,
     kind,
-    state: isDead ? 'failed' : liveState,
-    method: kind === 'send' ? splitName(name)[0] : timerMethod,
-    input,
+    state: state === 'dead' ? 'failed' : liveState,
+    method: aliasesOf(record).at(-1) ?? method,
+    input: formsOf(input).at(-1)?.value,
     // A send without failures has a due time only because it was requeued.
-    dueMs: isDead || (kind === 'send' && failures === 0) ? undefined : dueMs,
+    dueMs: state === 'dead' || (kind === 'send' && failures === 0) ? undefined : dueMs,
+    ...(isObject.accepts(repeat) && { repeat: repeat as TimerRepeat }),
     failures,
     error: typeof error === 'string' ? error : undefined,
   };
+}
+
+export async function* allSends(access: GroupAccess, options: CallOptions): AsyncGenerator<SendStatus> {
+  for await (const item of itemsOf(access, { hasValues: false }, options))
+    if (item.kind !== 'value') yield statusOf(item);
+}
+
+/** Undefined if the text is no ID of a `SendStatus`. */
+function parseId(id: string): { readonly kind: SendKind; readonly name: string } | undefined {
+  check('id', id, nonEmptyText);
+  const [folder, name] = splitName(id);
+  const kind = KINDS.find((one) => folder === `${one}s`);
+  return kind === undefined || name === '' ? undefined : { kind, name };
 }
 
 /** Divides the dead letters into those of one request each. */
@@ -125,36 +137,95 @@ export class CellSends {
   async *list(kinds: readonly SendKind[] = KINDS): AsyncGenerator<SendStatus> {
     await this.#access.upgrade.pass(this.#options);
     for (const kind of kinds) {
-      if (kind === 'send')
-        for await (const entry of this.#under(kind, this.#keys.sends)) {
-          const { method, id } = parseSendKey(entry.name);
-          yield statusOf({ ...entry, name: `${method}/${id}` }, false);
-        }
-      for await (const entry of this.#under(kind, this.#scheduled(kind))) yield statusOf(entry, false);
-      for await (const entry of this.#under(kind, this.#dead(kind))) yield statusOf(entry, true);
+      for (const state of ['queued', 'scheduled', 'dead'] as const)
+        if (state !== 'queued' || kind === 'send')
+          for await (const work of this.#under(kind, state)) yield statusOf(work);
     }
   }
 
   async *deadLetters(): AsyncGenerator<SendStatus> {
-    for await (const entry of this.#deadEntries()) yield statusOf(entry, true);
+    for await (const work of this.#deadEntries()) yield statusOf(work);
   }
 
   /** Resolves to false if `id` is not that of a dead letter. */
   async applyTo(id: string, remedy: Remedy): Promise<boolean> {
-    check('id', id, nonEmptyText);
-    const [folder, name] = splitName(id);
-    const kind = KINDS.find((one) => folder === `${one}s`);
-    if (kind === undefined || name === '') return false;
+    const parsed = parseId(id);
+    if (parsed === undefined) return false;
+    const { kind, name } = parsed;
     const remaining = sharingTimeout(this.#access.connection.environment, this.#options);
     await this.#access.upgrade.pass(this.#options);
     const kv = await this.#access.kv.get(this.#dead(kind) + name, remaining());
     if (kv === undefined) return false;
-    const entry = { kind, name, kv, record: decodeSend(kind, kv.value) };
+    const work = workOf(kind, this.#keys, 'dead', name, kv);
     const count =
       remedy === 'requeue'
-        ? await this.#requeue([entry], remaining())
-        : await this.#discard([listed(entry)], remaining());
+        ? await this.#requeue([work], remaining())
+        : await this.#discard([listed(work)], remaining());
     return count === 1;
+  }
+
+  /** A send that waits for its first attempt is due already. A dead letter gets all its attempts again. */
+  runNow(id: string): Promise<boolean> {
+    return this.#change(id, async (work, options) => {
+      if (work.state === 'dead') return (await this.#requeue([work], options)) === 1;
+      const { environment } = this.#access.connection;
+      const { kv, record } = work;
+      const dueMs = Math.floor(wallMs(environment));
+      if ((record.dueMs ?? 0) <= dueMs) return true;
+      const success = [
+        op.put(kv.key, encodeSend({ ...record, dueMs })),
+        op.put(this.#keys.due(dueMs, uniqueId(environment)), ''),
+      ];
+      const compare = [when.modRevision(kv.key, '=', kv.modRevision)];
+      return (await this.#commit([{ requestTxn: { compare, success } }], options)) === 1;
+    });
+  }
+
+  /** The commit of a run compares the same key, so exactly one of the two succeeds. */
+  cancel(id: string): Promise<boolean> {
+    return this.#change(id, async ({ kind, name, kv }, options) => {
+      const success = [op.delete(kv.key), ...(kind === 'send' ? [op.delete(this.#keys.ids + name)] : [])];
+      // The key of a timer may change faster than a request takes.
+      const compare = [kind === 'timer' ? when.exists(kv.key) : when.modRevision(kv.key, '=', kv.modRevision)];
+      return (await this.#commit([{ requestTxn: { compare, success } }], options)) === 1;
+    });
+  }
+
+  /** `change` resolves to false if the key has changed since it was found. */
+  async #change(id: string, change: (work: StoredWork, options: CallOptions) => Promise<boolean>): Promise<boolean> {
+    const parsed = parseId(id);
+    if (parsed === undefined) return false;
+    const remaining = sharingTimeout(this.#access.connection.environment, this.#options);
+    await this.#access.upgrade.pass(this.#options);
+    for (;;) {
+      const work = await this.#find(parsed.kind, parsed.name, remaining);
+      if (work === undefined || (await change(work, remaining()))) return work !== undefined;
+    }
+  }
+
+  /** It looks in the order in which failures move a send. A requeued one moves back, so the last two places share a request. */
+  async #find(kind: SendKind, name: string, remaining: () => CallOptions): Promise<StoredWork | undefined> {
+    const queued = kind === 'send' ? await this.#findQueued(name, remaining) : undefined;
+    if (queued !== undefined) return queued;
+    const reads = this.#access.kv.txn().do(op.get(this.#scheduled(kind) + name), op.get(this.#dead(kind) + name));
+    const [live, dead] = (await reads.commit(remaining())).responses.map(({ responseRange }) => responseRange?.kvs[0]);
+    const kv = live ?? dead;
+    return kv && workOf(kind, this.#keys, kv === live ? 'scheduled' : 'dead', name, kv);
+  }
+
+  /** The key of a send begins with its stamp, which is its ID unless it has another. */
+  async #findQueued(name: string, remaining: () => CallOptions): Promise<StoredWork | undefined> {
+    const { kv: store } = this.#access;
+    const { sends } = this.#keys;
+    const [method, id] = splitName(name);
+    const stamped = await store.get(`${sends}${id}/${method}`, remaining());
+    if (stamped !== undefined) return workOf('send', this.#keys, 'queued', `${id}/${method}`, stamped);
+    for await (const kv of store.scan(sends, { ...remaining(), keysOnly: true })) {
+      const rest = textAfter(sends, kv.key);
+      const found = parseSendKey(rest);
+      if (found.method === method && found.id === id) return workOf('send', this.#keys, 'queued', rest, kv);
+    }
+    return undefined;
   }
 
   /** Resolves to the number of dead letters. It lists them first, so it ends even if the requeued ones fail again at once. */
@@ -183,18 +254,19 @@ export class CellSends {
     return `${this.#keys.dead}${kind}s/`;
   }
 
-  async *#under(kind: SendKind, prefix: string): AsyncGenerator<Entry> {
+  async *#under(kind: SendKind, state: StoredWork['state']): AsyncGenerator<StoredWork> {
+    const prefix = { queued: this.#keys.sends, scheduled: this.#scheduled(kind), dead: this.#dead(kind) }[state];
     for await (const kv of entriesUnder(this.#access.kv, prefix, this.#options))
-      yield { kind, name: textAfter(prefix, kv.key), kv, record: decodeSend(kind, kv.value) };
+      yield workOf(kind, this.#keys, state, textAfter(prefix, kv.key), kv);
   }
 
-  async *#deadEntries(): AsyncGenerator<Entry> {
+  async *#deadEntries(): AsyncGenerator<StoredWork> {
     await this.#access.upgrade.pass(this.#options);
-    for (const kind of KINDS) yield* this.#under(kind, this.#dead(kind));
+    for (const kind of KINDS) yield* this.#under(kind, 'dead');
   }
 
   /** Reads the values of those dead letters that have not changed since they were listed. */
-  async #readUnchanged(letters: readonly Listed[]): Promise<Entry[]> {
+  async #readUnchanged(letters: readonly Listed[]): Promise<StoredWork[]> {
     const reads = letters.map(({ kind, name }) => op.get(this.#dead(kind) + name));
     const { responses } = await this.#access.kv
       .txn()
@@ -202,12 +274,12 @@ export class CellSends {
       .commit(this.#options);
     return letters.flatMap(({ kind, name, modRevision }, i) => {
       const kv = responses[i]?.responseRange?.kvs[0];
-      return kv?.modRevision === modRevision ? { kind, name, kv, record: decodeSend(kind, kv.value) } : [];
+      return kv?.modRevision === modRevision ? workOf(kind, this.#keys, 'dead', name, kv) : [];
     });
   }
 
   /** The comparisons protect a newer timer of the same name, and a dead letter that somebody else has requeued. */
-  async #requeue(letters: readonly Entry[], options: CallOptions): Promise<number> {
+  async #requeue(letters: readonly StoredWork[], options: CallOptions): Promise<number> {
     if (letters.length === 0) return 0;
     const { environment } = this.#access.connection;
     this.#dueMs = Math.max(this.#dueMs, Math.floor(wallMs(environment)));

@@ -1,0 +1,185 @@
+// Compares a definition with what is stored and what is running: what it would break, and which of its `changes` are still needed.
+
+import { SpaceReserve } from '../../../../../proto/gen/rpc.js';
+import { serviceErrors } from '../../../../errors/service.js';
+import type { CallOptions } from '../../../connection/options.js';
+import { op } from '../../../kv/txn.js';
+import type { GroupAccess } from '../../ownership/context.js';
+import { commitRepeatable } from '../../shared/commits.js';
+import { utf8 } from '../../shared/reader.js';
+import { codecOf, type Definition } from '../definition.js';
+import { itemsOf, type StoredValue, type StoredWork } from '../stored/items.js';
+import type { Forms } from './forms.js';
+import { lostSince, manifestOf, readManifest, type Scope } from './manifest.js';
+import { aliasesOf, routeOf } from './routes.js';
+import { publishedOf, type RunningWorker, readFormerUses, readWorkers, writtenBy } from './running.js';
+
+const quoted = JSON.stringify;
+
+/** Stored keys or running programs of one kind. */
+export interface DeployFinding {
+  readonly kind: 'method' | 'collection';
+  readonly name: string;
+  /** The number of sends and timers, values or workers. It is 1 for callers, which cannot be counted. */
+  readonly count: number;
+  /** What it is, with an example and a remedy. */
+  readonly message: string;
+}
+
+export interface DeployCheck {
+  /** What the definition would break. `serve` refuses it unless this is empty. */
+  readonly obstacles: readonly DeployFinding[];
+  /** What still depends on a `formerly`, `up` or `down` of the definition. One that no finding names can be removed. */
+  readonly needed: readonly DeployFinding[];
+}
+
+type Subject = Pick<DeployFinding, 'kind' | 'name'>;
+
+/** Counts equal findings, and keeps the first as their example. */
+class Findings {
+  readonly #byProblem = new Map<string, { subject: Subject; count: number; problem: string; example: string }>();
+
+  add({ kind, name }: Subject, problem: string, example: string): void {
+    const first = { subject: { kind, name }, count: 0, problem, example };
+    this.#byProblem.getOrInsert(`${kind}/${name}/${problem}`, first).count++;
+  }
+
+  get all(): DeployFinding[] {
+    return Array.from(this.#byProblem.values(), ({ subject, count, problem, example }) => ({
+      ...subject,
+      count,
+      message: `${problem} (${count === 1 ? example : `${count} times, as in ${example}`})`,
+    }));
+  }
+}
+
+/** The parsed value, or undefined if it is no JSON, which no definition reads. */
+export function parsedOf({ kv }: StoredValue): unknown {
+  try {
+    return JSON.parse(utf8(kv.value));
+  } catch {
+    return undefined;
+  }
+}
+
+class Survey {
+  readonly obstacles = new Findings();
+  readonly needed = new Findings();
+  readonly #definition: Definition;
+  readonly #lost: Scope;
+
+  constructor(definition: Definition, lost: Scope) {
+    this.#definition = definition;
+    this.#lost = lost;
+  }
+
+  addWorker(worker: RunningWorker): void {
+    const example = `the worker ${quoted(worker.name)}`;
+    for (const one of publishedOf(this.#definition)) {
+      const { name, forms, labels } = one;
+      const [oldest, newest] = writtenBy(worker, one) ?? [];
+      if (oldest === undefined || newest === undefined) continue;
+      const problem = `a running worker has version ${newest} of ${quoted(name)}`;
+      if (newest < forms.oldestWritten)
+        this.obstacles.add(one, `${problem}: declare "up" and "down", or stop it`, example);
+      else if (oldest > forms.version) this.obstacles.add(one, `${problem}, without "down": stop it`, example);
+      else if (newest < forms.version) this.needed.add(one, problem, example);
+      if (!worker.service.includes(labels.at(-1) as string))
+        this.needed.add(one, `a running worker knows ${quoted(name)} only by a former name`, example);
+    }
+  }
+
+  addFormerUse(method: string, version: number): void {
+    const route = this.#definition.routes.get(method);
+    const subject = { kind: 'method', name: route?.name ?? method } as const;
+    const problem = `a program has called ${quoted(method)}, with version ${version} of its input, in the last 90 seconds`;
+    if (route === undefined || version < route.forms.oldestRead) {
+      if (this.#lost.methods.has(method)) this.obstacles.add(subject, problem, 'keep its "changes", or upgrade it');
+    } else if (route.name !== method || version < route.forms.version) this.needed.add(subject, problem, 'upgrade it');
+  }
+
+  addWork({ keys, id, method, record }: StoredWork): void {
+    if (record.malformed !== undefined) return;
+    const names = [method, ...aliasesOf(record)];
+    const route = routeOf(this.#definition.routes, method, record);
+    const subject = { kind: 'method', name: route?.name ?? (names.at(-1) as string) } as const;
+    const example = `${quoted(id)} of the cell ${quoted(keys.cell)}`;
+    const isLost = names.some((name) => this.#lost.methods.has(name));
+    if (route === undefined) {
+      const problem = `a send or timer waits for the missing method ${quoted(subject.name)}: keep it, declare its new name with "formerly", or cancel them`;
+      if (isLost) this.obstacles.add(subject, problem, example);
+      return;
+    }
+    if (!names.includes(route.name))
+      this.needed.add(subject, `a send or timer has only a former name of ${quoted(route.name)}`, example);
+    this.#addForm(subject, route.forms, record.input, isLost, example);
+  }
+
+  /** Returns whether there is a usable form. */
+  #addForm(subject: Subject, forms: Forms, stored: unknown, isLost: boolean, example: string): boolean {
+    const usable = forms.usableOf(stored);
+    const what = `${subject.kind === 'method' ? 'a waiting input' : 'a value'} of ${quoted(subject.name)}`;
+    if (usable === undefined && isLost) this.obstacles.add(subject, forms.mismatchOf(stored), example);
+    if (usable !== undefined && usable.version < forms.version)
+      this.needed.add(subject, `${what} has only version ${usable.version}`, example);
+    return usable !== undefined;
+  }
+
+  async addValue(item: StoredValue): Promise<void> {
+    const { keys, place, collection: name, id, kv } = item;
+    const definition = this.#definition;
+    const [forms, isLost] = [definition.forms.get(name), this.#lost.collections.has(name)];
+    if (!isLost && (forms === undefined || forms.oldestRead === forms.version)) return;
+    const subject = { kind: 'collection', name } as const;
+    const example = `${quoted(id)} of the cell ${quoted(keys.cell)}`;
+    if (forms === undefined || !definition[place].has(name)) {
+      const remedy = forms === undefined ? 'keep it, or list it in "changes.dropped"' : 'keep it there, or move them';
+      const problem = `the collection ${quoted(name)} has values in "${place}", which would be hidden: ${remedy}`;
+      if (isLost) this.obstacles.add(subject, problem, example);
+      return;
+    }
+    const stored = parsedOf(item);
+    if (stored === undefined || !this.#addForm(subject, forms, stored, isLost, example) || !isLost) return;
+    const { error } = await codecOf(definition, keys, place, name).decode(id, kv.value);
+    const problem = `a value of ${quoted(name)} does not fit the schema: declare its conversion in "changes", or correct it`;
+    if (error !== undefined) this.obstacles.add(subject, problem, `${example}: ${error.message}`);
+  }
+}
+
+/** Unless it `isWhole`, it reads the cells' keys only if the definition understands less than the previous one. */
+async function survey(access: GroupAccess, definition: Definition, isWhole: boolean, options: CallOptions) {
+  const [manifest, workers] = await Promise.all([readManifest(access, options), readWorkers(access, options)]);
+  const lost = lostSince(manifest, definition);
+  const found = new Survey(definition, lost);
+  for (const worker of workers) found.addWorker(worker);
+  if (isWhole || lost.methods.size + lost.collections.size > 0) {
+    for (const { method, version } of await readFormerUses(access, options)) found.addFormerUse(method, version);
+    const hasValues = isWhole || lost.collections.size > 0;
+    for await (const item of itemsOf(access, { hasValues }, options)) {
+      if (item.kind === 'value') await found.addValue(item);
+      else found.addWork(item);
+    }
+  }
+  return { manifest, obstacles: found.obstacles.all, needed: found.needed.all };
+}
+
+/** See `Service.checkDeploy`. */
+export async function checkDeploy(
+  access: GroupAccess,
+  definition: Definition,
+  options: CallOptions,
+): Promise<DeployCheck> {
+  const { obstacles, needed } = await survey(access, definition, true, options);
+  return { obstacles, needed };
+}
+
+/** Rejects with FAILED_PRECONDITION if the definition has obstacles, and otherwise makes it the latest one. */
+export async function admitDefinition(access: GroupAccess, definition: Definition, signal: AbortSignal): Promise<void> {
+  const { manifest, obstacles } = await survey(access, definition, false, { signal });
+  if (obstacles.length > 0) throw serviceErrors.harmfulDeploy(obstacles.map(({ message }) => message));
+  const next = JSON.stringify(manifestOf(definition, manifest));
+  if (next === JSON.stringify(manifest)) return;
+  // A full store needs its workers most.
+  const request = { success: [op.put(access.layout.definition, next)], reserve: SpaceReserve.FULL_RESERVE };
+  await commitRepeatable(access.connection, request, signal);
+}

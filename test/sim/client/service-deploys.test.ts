@@ -1,0 +1,226 @@
+// A courier service through its versions: the second renames a method, changes an input and changes the shape of a value.
+
+import { expect, it } from 'vitest';
+import { z } from 'zod';
+import { type Client, Code, type Service, typed } from '../../../src/client/index.js';
+import { collect, inScene } from './recipe-scene.js';
+
+const OFFER_MS = 20_000;
+const Parcel1 = z.object({ status: z.string(), km: z.number() });
+const Parcel2 = z.object({ status: z.string(), metres: z.number(), isUrgent: z.boolean() });
+
+const first = (client: Client) =>
+  client.ownership.group('couriers').service({
+    state: { parcels: Parcel1 },
+    stored: { counts: typed<number>() },
+    methods: {
+      offer({ parcels, timers }, id: string): void {
+        parcels.put(id, { status: 'offered', km: 2 });
+        timers.set(id, OFFER_MS, this.expire, id);
+      },
+      async expire({ parcels, counts }, id: string) {
+        parcels.put(id, { km: 0, ...parcels.get(id), status: 'expired' });
+        counts.put('expired', ((await counts.get('expired')) ?? 0) + 1);
+      },
+    },
+    queries: { km: ({ parcels }, id: string) => parcels.get(id)?.km },
+  });
+
+type Offer = { id: string; isUrgent: boolean };
+
+const CHANGES = {
+  declared: {
+    methods: {
+      expireOffer: { formerly: 'expire' },
+      offer: { version: 2, up: (id: string): Offer => ({ id, isUrgent: false }), down: ({ id }: Offer) => id },
+    },
+    collections: {
+      parcels: {
+        version: 2,
+        up: ({ status, km }: z.infer<typeof Parcel1>) => ({ status, metres: 1_000 * km, isUrgent: false }),
+        down: ({ status, metres }: z.infer<typeof Parcel2>) => ({ status, km: metres / 1_000 }),
+      },
+    },
+  },
+  removed: { methods: { offer: { version: 2 } }, collections: { parcels: { version: 2 } } },
+  undeclared: {},
+};
+
+const second = (client: Client, changes: keyof typeof CHANGES = 'declared') =>
+  client.ownership.group('couriers').service({
+    state: { parcels: Parcel2 },
+    stored: { counts: typed<number>() },
+    methods: {
+      offer({ parcels, timers }, { id, isUrgent }: Offer): void {
+        parcels.put(id, { status: 'offered', metres: 2_000, isUrgent });
+        timers.set(id, OFFER_MS, this.expireOffer, id);
+      },
+      async expireOffer({ parcels, counts }, id: string) {
+        parcels.put(id, { metres: 0, isUrgent: false, ...parcels.get(id), status: 'expired' });
+        counts.put('expired', ((await counts.get('expired')) ?? 0) + 1);
+      },
+    },
+    queries: { parcel: ({ parcels }, id: string) => parcels.get(id) },
+    changes: CHANGES[changes],
+  });
+
+const refusal = (text: string) => ({ code: Code.failedPrecondition, message: expect.stringContaining(text) });
+const findingsOf = async (service: Pick<Service, 'checkDeploy'>) => {
+  const { obstacles, needed } = await service.checkDeploy();
+  return [obstacles, needed].map((all) => all.map(({ name, count }) => `${name} ${count}`).sort());
+};
+
+it('runs the calls, timers and queries of both versions through a deploy and its rollback', () =>
+  inScene(async ({ client, sleep }) => {
+    const [old, next] = [first(client), second(client)];
+    const oldWorker = await old.serve();
+    await old.at('a').offer('p1');
+    const worker = await next.serve();
+    await oldWorker.close();
+    await old.at('a').offer('p2');
+    await next.at('a').offer({ id: 'p3', isUrgent: true });
+    expect(await next.at('a').parcel('p1')).toEqual({ status: 'offered', metres: 2_000, isUrgent: false });
+    expect(await next.at('a').parcel('p3')).toEqual({ status: 'offered', metres: 2_000, isUrgent: true });
+    expect(await old.at('a').km('p3')).toBe(2);
+    await sleep(OFFER_MS + 100);
+    await next.at('a').offer({ id: 'p4', isUrgent: true });
+
+    await old.serve();
+    await worker.close();
+    await next.at('a').offer({ id: 'p5', isUrgent: false });
+    await sleep(OFFER_MS + 100);
+    expect((await collect(old.collections('a').parcels.scan())).map(({ value }) => value)).toEqual(
+      Array(5).fill({ status: 'expired', km: 2 }),
+    );
+    expect([await old.collections('a').counts.get('expired'), await collect(next.allSends())]).toEqual([5, []]);
+  }));
+
+it('refuses an undeclared version, and names what it would break', () =>
+  inScene(async ({ client }) => {
+    await using _ = await first(client).serve();
+    for (const cell of ['a', 'b']) await first(client).at(cell).offer('p1');
+    const next = second(client, 'undeclared');
+    expect(await findingsOf(next)).toEqual([['expire 2', 'parcels 2'], []]);
+    await expect(next.serve()).rejects.toMatchObject(refusal('waits for the missing method "expire"'));
+    await expect(next.serve()).rejects.toMatchObject(refusal('a value of "parcels" does not fit the schema'));
+    await expect(second(client, 'removed').serve()).rejects.toMatchObject(refusal('a running worker has version 1'));
+  }));
+
+it('shows when the changes are no longer needed, and serves without them only then', () =>
+  inScene(async ({ client, sleep }) => {
+    const [old, next, last] = [first(client), second(client), second(client, 'removed')];
+    const oldWorker = await old.serve();
+    await old.at('a').offer('p1');
+    const worker = await next.serve();
+    expect(await findingsOf(next)).toEqual([
+      [],
+      ['expireOffer 1', 'expireOffer 1', 'offer 1', 'parcels 1', 'parcels 1'],
+    ]);
+    await oldWorker.close();
+    await expect(last.serve()).rejects.toMatchObject(refusal('a value of "parcels" has version 1'));
+    expect([await next.convertAll(), await next.convertAll(), await findingsOf(next)]).toEqual([2, 0, [[], []]]);
+
+    await old.at('b').offer('p2');
+    await sleep(100);
+    await expect(last.serve()).rejects.toMatchObject(refusal('a program has called "offer", with version 1'));
+    await sleep(91_000);
+    await next.at('c').offer({ id: 'p3', isUrgent: true });
+    await last.serve();
+    await worker.close();
+    await sleep(OFFER_MS + 100);
+    expect(await last.at('c').parcel('p3')).toEqual({ status: 'expired', metres: 2_000, isUrgent: true });
+    await expect(old.at('c').km('p3')).rejects.toThrow('has version 2, and this definition has version 1: upgrade');
+    await expect(old.at('c').offer('p4')).rejects.toMatchObject(refusal('the input of "offer" has version 1'));
+    await expect(old.serve()).rejects.toMatchObject(refusal('without "down"'));
+  }));
+
+it('lets a chosen ID take effect once, whichever versions repeat it', () =>
+  inScene(async ({ client }) => {
+    const [old, next, last] = [first(client), second(client), second(client, 'removed')];
+    await using _ = await next.serve();
+    const expireBy = [old.at('a').expire, next.at('a').expireOffer, last.at('a').expireOffer];
+    for (const [id, order] of [
+      [0, 1],
+      [1, 0],
+      [1, 2],
+      [2, 1],
+    ].entries())
+      for (const i of order) await expireBy[i]?.('p', { id: String(id) });
+    expect(await next.collections('a').counts.get('expired')).toBe(4);
+
+    await old.at('a').offer('p', { id: 'x' });
+    await next.at('a').offer({ id: 'p', isUrgent: false }, { id: 'x' });
+    await next.at('a').offer({ id: 'q', isUrgent: true }, { id: 'y' });
+    await last.at('a').offer({ id: 'q', isUrgent: true }, { id: 'y' });
+    await expect(next.at('a').offer({ id: 'q', isUrgent: false }, { id: 'y' })).rejects.toThrow('with another input');
+  }));
+
+it('takes the input of a direct call only with its version', () =>
+  inScene(async ({ client, sleep }) => {
+    const next = second(client);
+    await using worker = await next.serve();
+    await sleep(1_000);
+    await expect(worker.handle('a', 'offer', 'p1', { id: '1' })).rejects.toThrow('options.version is missing');
+    await worker.handle('a', 'offer', 'p1', { id: '1', version: 1 });
+    await worker.handle('a', 'offer', { id: 'p2', isUrgent: true }, { id: '2', version: 2 });
+    await worker.handle('a', 'expire', 'p1', { id: '3' });
+    expect([await next.at('a').parcel('p1'), await next.at('a').parcel('p2')]).toMatchObject([
+      { status: 'expired' },
+      { isUrgent: true },
+    ]);
+  }));
+
+it('refuses to hide a collection, except in a rollback or if it is dropped', () =>
+  inScene(async ({ client }) => {
+    const group = client.ownership.group('notes');
+    const methods = { nothing: () => {} };
+    const [without, added] = [group.service({ methods }), group.service({ state: { notes: typed() }, methods })];
+    await without.serve();
+    await added.serve();
+    await added.collections('a').notes.put('1', 'kept');
+    const renamed = { state: { texts: typed() }, methods };
+    for (const definition of [renamed, { stored: { notes: typed() }, methods }])
+      await expect(group.service(definition).serve()).rejects.toMatchObject(refusal('"notes" has values in "state"'));
+    await without.serve();
+    await added.serve();
+    await group.service({ ...renamed, changes: { dropped: ['notes'] } }).serve();
+  }));
+
+it('lets no name of a caller stop a start, and keeps a value that looks like stored forms', () =>
+  inScene(async ({ client }) => {
+    const group = client.ownership.group('notes');
+    const service = group.service({ state: { notes: typed() }, methods: { echo: (_, input: unknown) => input } });
+    await (await service.serve()).close();
+    await group
+      .service({ methods: { typo: () => {} } })
+      .send('a')
+      .typo();
+    await using _ = await service.serve({ onError: () => {} });
+    const lookalike = { 'hexkeep.forms': [{ version: 1, value: 7 }] };
+    await service.collections('b').notes.put('1', lookalike);
+    expect([await service.at('b').echo(lookalike), await service.collections('b').notes.get('1')]).toEqual([
+      lookalike,
+      lookalike,
+    ]);
+  }));
+
+it.each([
+  [
+    {
+      methods: new (class {
+        add(): void {}
+      })(),
+    },
+    'definition.methods inherits "add"',
+  ],
+  [{ methods: { a: String, b: String } }, 'one function as "a" and "b"'],
+  [{ methods: { a: String }, changes: { methods: { b: { formerly: 'a' } } } }, 'names none'],
+  [{ methods: { a: String, b: Number }, changes: { methods: { b: { formerly: 'a' } } } }, 'which is in use'],
+  [{ methods: { a: String }, changes: { methods: { a: { up: String } } } }, 'a.version'],
+  [{ methods: { a: String }, changes: { methods: { a: { version: 2, down: String } } } }, 'a.up'],
+  [{ methods: { a: String }, changes: { methods: { a: [{ version: 3 }, { version: 2 }] } } }, 'in their order'],
+])('refuses the definition %#', (definition, message) =>
+  inScene(async ({ client }) => {
+    expect(() => client.ownership.group('g').service(definition as never)).toThrow(message);
+  }),
+);
