@@ -27,7 +27,7 @@ export function bugReporter(
   onError: ((error: unknown, call: FailedCall) => void) | undefined,
 ): BugReporter {
   const lastMessages = new Map<string, string>();
-  return (thrown, cell, { kind, method, id }) => {
+  return (thrown, cell, { kind, presentMethod: method, id }) => {
     // Other classes are as often a method's answer to its caller.
     if (kind === 'call' && !isErrorOf(TypeError, thrown) && !isErrorOf(ReferenceError, thrown)) return;
     if (onError !== undefined) {
