@@ -47,6 +47,7 @@ const TESTED: readonly (readonly [flag: string, file: string, text?: string])[] 
   ['queue dead --limit', KVCTL],
   ['saga list --limit', KVCTL],
   ['service dead --limit', KVCTL],
+  ['service history --limit', KVCTL],
   ['service sends --limit', KVCTL],
   ['service state --limit', KVCTL],
   ['service timers --limit', KVCTL],

@@ -170,7 +170,7 @@ describe('with authentication', () => {
     [/^(outbox|ownership|queue|saga) (dead|list|owners|status)$/, ' a'],
     [/^(outbox|ownership|queue|saga) (discard|drain|retry|undrain)$/, ' a b'],
     [/^service (call|cancel|discard|retry|run|send)$/, ' a b c'],
-    [/^service (dead|delete|sends|state|timers|waiting)$/, ' a b'],
+    [/^service (dead|delete|history|sends|state|timers|waiting)$/, ' a b'],
     [/^service (cells|finish-upgrade)$/, ' a'],
     [/^recipe export$/, ' --listen-metrics-url=http://127.0.0.1:0'],
     [/^undo$/, ' --prefix=a --to=2'],

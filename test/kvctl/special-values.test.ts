@@ -158,6 +158,7 @@ test('--limit=0 prints all', async () => {
     await Promise.all(IDS.map((id) => client.kv.put(`${folder}name/${id}`, '{}')));
   expect((await json('service state service cell --limit=0')).values).toHaveLength(IDS.length);
   expect((await json('service waiting service cell --limit=0')).calls).toHaveLength(IDS.length);
+  expect((await json('service history service cell --limit=0')).events).toHaveLength(2 * IDS.length);
   for (const folder of ['sends', 'timers']) {
     await Promise.all(IDS.map((id) => client.kv.put(`${keys.dead}${folder}/name/${id}`, '{"method":"name"}')));
     expect((await json(`service ${folder} service cell --limit=0`))[folder]).toHaveLength(IDS.length);
