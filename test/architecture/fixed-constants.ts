@@ -24,6 +24,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'disk/wal/real-log-files.ts',
     'lease/expiry.ts SLEEP_MS_MAX',
     'net/',
+    'node/embedded-services.ts',
     'node/embedded.ts',
     'runtime/',
     'server/gateway/',

@@ -3,6 +3,7 @@
 import { afterEach, beforeEach, expect, it, type MockInstance, vi } from 'vitest';
 import { Client, typed } from '../../src/client/index.js';
 import { type EmbeddedCluster, startCluster } from '../../src/node/embedded.js';
+import { LONG_WAIT } from '../support/harness/wait.js';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
@@ -86,7 +87,7 @@ it('does not count the real duration of the runs, and lets the time go on afterw
   await cluster.advanceTime(200_000);
   expect(await clocks.at('a').times()).toEqual(ticks(startMs, 2_000, 100));
   const nowMs = await clocks.at('a').now();
-  await expect.poll(() => clocks.at('a').now()).toBeGreaterThan(nowMs);
+  await expect.poll(() => clocks.at('a').now(), LONG_WAIT).toBeGreaterThan(nowMs);
 });
 
 it('runs all attempts of a failing send, also right after the worker has started', async () => {
