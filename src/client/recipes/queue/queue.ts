@@ -57,7 +57,7 @@ export interface WorkOptions<T = unknown> extends SyncOptions, RetryDelayOptions
   readonly onError?: (error: unknown, job: Job<T>) => void;
 }
 
-export interface QueueWorkerOptions<T = unknown> extends WorkerOptions, RetryDelayOptions {
+export interface QueueWorkerOptions<T = unknown> extends WorkerOptions, Pick<WorkOptions, keyof RetryDelayOptions> {
   /** How many jobs the worker handles at once. A handler that has timed out no longer counts. Default: 1. */
   readonly concurrency?: number;
   /** Called with each error of the handler, and without a job for each that interrupts the worker. Default: a process warning. */
