@@ -51,6 +51,11 @@ function clocksOf({ ownership }: Client) {
         if (everyMs === MINUTE_MS) log.sendIn(tx, 'relay').relay(now);
         timers.set('tick', everyMs, this.tick, everyMs);
       },
+      repeat({ timers, now }, everyMs: number): number {
+        timers.set('tick', { everyMs }, this.note);
+        return now;
+      },
+      note: ({ times, now }) => void times.put(String(now), now),
       echo({ send, cell }): void {
         send(cell, this.echo);
       },
@@ -88,6 +93,14 @@ it('does not count the real duration of the runs, and lets the time go on afterw
   expect(await clocks.at('a').times()).toEqual(ticks(startMs, 2_000, 100));
   const nowMs = await clocks.at('a').now();
   await expect.poll(() => clocks.at('a').now(), LONG_WAIT).toBeGreaterThan(nowMs);
+});
+
+it('runs each tick of a timer that repeats', async () => {
+  const { clocks } = clocksOf(client);
+  await using _worker = await clocks.serve();
+  const startMs = await clocks.at('a').repeat(5 * MINUTE_MS);
+  await cluster.advanceTime(HOUR_MS);
+  expect(await clocks.at('a').times()).toEqual(ticks(startMs, 5 * MINUTE_MS, 12));
 });
 
 it('runs all attempts of a failing send, also right after the worker has started', async () => {

@@ -28,6 +28,9 @@ const shopOf = ({ ownership }: Client) =>
       remind({ timers }, ms: number): void {
         timers.set('reminder', ms, this.clear);
       },
+      hourly({ timers }): void {
+        timers.set('hourly', { everyMs: HOUR_MS }, this.add, 3);
+      },
       forget: ({ timers }) => void timers.cancel('reminder'),
       decline(): void {
         throw Object.assign(new RangeError(HOSTILE), { code: 'NO' });
@@ -122,17 +125,19 @@ describe.each(['hexkeep', 'etcd'] as const)('on %s', (kind) => {
     ]);
   });
 
-  test('shows the deletion of a cell as one event, without the expiry of its mark', async () => {
+  test('shows a tick, and the deletion of a cell as one event without the expiry of its mark', async () => {
     const keys = cellKeys('shop', 'east');
-    await client.kv.put(`${keys.state}items/1`, '{"hexkeep.forms":{"1":1,"2":[1]}}');
-    const { id: lease } = await client.lease.grant(60);
-    const deletion = { requestDeleteRange: { key: Buffer.from(`${keys.state}items/1`) } };
-    await client.kv
-      .txn()
-      .do(deletion, { requestPut: { key: Buffer.from(keys.state), lease } })
-      .commit();
-    await client.lease.revoke(lease);
-    expect(await story('east')).toEqual(['put items {"hexkeep.forms":{"1":1,"2":[1]}}', 'cell deleted']);
+    await shop.at('east').hourly();
+    await shop.runNow('east', 'timers/hourly');
+    await until('the tick', async () => (await shop.collections('east').items.get('a/1')) === 3);
+    await shop.deleteCell('east');
+    await client.lease.revoke((await client.kv.get(keys.state))?.lease ?? 0n);
+    const changes = ['put items 3', 'put notes "added"'];
+    expect(await story('east')).toEqual([
+      ...['call hourly', 'timer set add 3', 'result hourly', `timer ${hasTimes ? 'replaced' : 'set again'} add 3`],
+      ...(hasTimes ? ['timer ran add 3', ...changes] : ['timer set again add 3', ...changes]),
+      'cell deleted',
+    ]);
   });
 
   test('takes a time only where the server records times, and no future revision', async () => {

@@ -302,6 +302,7 @@ const COMMANDS: readonly CommandSpec[] = [
       'The events of one revision are one commit, which may end several calls. A send is listed in the cell that gets it.',
       'A run and a cancellation leave the same keys. So "send ended" and "timer ended" mean that it has run, unless it',
       'was cancelled at that moment, and "timer set again" means the same for a timer that has a new due time.',
+      '"timer ran" is a tick of a timer that repeats.',
       'Over two seconds before its due time, a timer is "cancelled", "postponed" or "replaced" instead.',
       'The limit keeps the newest events. The exit code is 1 if the history does not reach back to a given --since.',
       'With etcd there are no times: --since takes only a revision, and by default the list covers the last 10,000.',

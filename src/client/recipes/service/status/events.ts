@@ -19,6 +19,7 @@ export interface KeyChange {
 const KINDS = [
   'call',
   'send ended',
+  'timer ran',
   'timer ended',
   'timer cancelled',
   'dead letter removed',
@@ -111,6 +112,16 @@ function resultEvent(name: string, id: string, bytes: Uint8Array): Found {
   return { kind: 'error', name, id, error: errorText(result.error) };
 }
 
+/** The run of a timer that repeats keeps its `order`. A method that sets it gives it a new one. */
+function isNextTick({ value, previous }: KeyChange): boolean {
+  const [after, before] = [value, previous].map((bytes) => bytes && objectIn<SendRecord>(bytes));
+  return (
+    before?.repeat !== undefined &&
+    after?.order === before.order &&
+    (numberOf(after?.dueMs) ?? 0) > (numberOf(before.dueMs) ?? 0)
+  );
+}
+
 /** `isPut` says whether the same commit puts a key. */
 function timerEvent(keys: CellKeys, id: string, change: KeyChange, isPut: (key: string) => boolean): Found | undefined {
   const [after, before] = [requestIn(change.value), requestIn(change.previous)];
@@ -120,7 +131,7 @@ function timerEvent(keys: CellKeys, id: string, change: KeyChange, isPut: (key: 
   }
   const { method: name = '', ...rest } = after;
   if (hasFailed(after, before)) return { kind: 'timer failed', name, id, ...rest };
-  const kind = change.previous === undefined ? 'timer set' : 'timer set again';
+  const kind = change.previous === undefined ? 'timer set' : isNextTick(change) ? 'timer ran' : 'timer set again';
   return { kind, name, id, value: rest.value, dueMs: rest.dueMs, formerDueMs: before.dueMs };
 }
 
@@ -191,7 +202,9 @@ export function eventsOf(keys: CellKeys, revision: number, changes: readonly Key
 /** A run and a cancellation leave the same keys. The time tells them apart only before a timer is due, when it cannot have run. */
 export function withTime(event: CellEvent, timeMs: number | undefined): CellEvent {
   const { kind, dueMs = 0, formerDueMs = 0 } = event;
-  if (timeMs === undefined || timeMs + CLOCK_DIFFERENCE_MS_MAX >= formerDueMs) return { ...event, timeMs };
+  // The orders of two workers can be equal by chance, so only the time confirms a run.
+  if (timeMs === undefined) return kind === 'timer ran' ? { ...event, kind: 'timer set again' } : event;
+  if (timeMs + CLOCK_DIFFERENCE_MS_MAX >= formerDueMs) return { ...event, timeMs };
   if (kind === 'timer ended') return { ...event, timeMs, kind: 'timer cancelled' };
   return { ...event, timeMs, kind: dueMs > formerDueMs ? 'timer postponed' : 'timer replaced' };
 }

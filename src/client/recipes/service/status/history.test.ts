@@ -19,7 +19,9 @@ const failed = (dueMs: number, failures: number): object => at(dueMs, { failures
 const NOW_MS = 100_000;
 
 test.each<[string, KeyChange[]]>([
-  ['timer set again', [change(timer, at(NOW_MS, { repeat: {} }), at(160_000, { repeat: {} }))]],
+  ['timer ran', [change(timer, at(NOW_MS, { repeat: {}, order: 1 }), at(160_000, { repeat: {}, order: 1 }))]],
+  ['timer set again', [change(timer, at(NOW_MS, { repeat: {}, order: 1 }), at(160_000, { repeat: {}, order: 2 }))]],
+  ['timer postponed', [change(timer, at(130_000, { repeat: {}, order: 1 }), at(160_000, { repeat: {}, order: 1 }))]],
   ['timer replaced', [change(timer, at(160_000), at(NOW_MS))]],
   ['timer ended', [change(timer, at(NOW_MS + 1_000), undefined)]],
   ['timer failed', [change(timer, at(NOW_MS), failed(101_000, 1))]],
