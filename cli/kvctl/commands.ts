@@ -16,6 +16,7 @@ import { RECIPE_COMMANDS, RECIPE_GROUPS } from './commands/recipes/table.js';
 import { REGION_COMMANDS, REGION_GROUP } from './commands/regions/table.js';
 import { SNAPSHOT_COMMANDS, SNAPSHOT_GROUPS } from './commands/snapshots/table.js';
 import { STANDBY_COMMANDS, STANDBY_GROUPS } from './commands/standby/table.js';
+import { TRANSFER_COMMANDS } from './commands/transfer/table.js';
 import { UPGRADE_COMMANDS, UPGRADE_GROUPS } from './commands/upgrade/table.js';
 import { usingOnly } from './syntax/arguments.js';
 import type { CommandSpec, GroupSpec } from './syntax/command-spec.js';
@@ -67,6 +68,7 @@ export const COMMANDS: readonly CommandSpec[] = [
   ...REGION_COMMANDS,
   ...SNAPSHOT_COMMANDS,
   ...STANDBY_COMMANDS,
+  ...TRANSFER_COMMANDS,
   ...UPGRADE_COMMANDS,
   completion('bash'),
   completion('fish'),

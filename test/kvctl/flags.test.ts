@@ -123,7 +123,7 @@ test('add prints the sum, alone and in a transaction', async () => {
 
 describe('with authentication', () => {
   beforeAll(async () => {
-    for (const line of ['user add root:pw', 'user add anna:pw', 'auth enable'])
+    for (const line of ['export k {folder}/keys.jsonl', 'user add root:pw', 'user add anna:pw', 'auth enable'])
       expect((await kvctl(line)).code).toBe(0);
   });
 
@@ -173,6 +173,8 @@ describe('with authentication', () => {
     [/^service (dead|delete|history|sends|state|timers|waiting)$/, ' a b'],
     [/^service (cells|finish-upgrade)$/, ' a'],
     [/^recipe export$/, ' --listen-metrics-url=http://127.0.0.1:0'],
+    [/^export$/, ' a'],
+    [/^import$/, ' {folder}/keys.jsonl'],
     [/^undo$/, ' --prefix=a --to=2'],
     [/^make-mirror$/, ' {endpoint} --dest-user=anna:pw'],
     [/^top$/, ' --prefixes --interval=100ms'],

@@ -18,6 +18,7 @@ export const HELP_SECTIONS: readonly HelpSection[] = [
   },
   { title: 'USERS AND ROLES (as in etcdctl)', names: ['auth', 'user', 'role'] },
   { title: 'COUNTERS AND KEY HISTORY', names: ['add', 'history', 'changes', 'undo'] },
+  { title: 'KEYS IN FILES', names: ['export', 'import'] },
   { title: 'MONITORING AND DIAGNOSIS', names: ['doctor', 'top', 'du', 'dashboard', 'profile'] },
   {
     title: 'BACKUP AND RECOVERY',

@@ -3,10 +3,13 @@
 import { isUtf8 } from 'node:buffer';
 import { type Event, EventType, KeyValue } from '../../../../proto/gen/kv.js';
 
-function textField(name: string, bytes: Uint8Array): Record<string, string> {
+/** One field with the bytes as text, or in base64 if they are not UTF-8. */
+export function textField(name: string, bytes: Uint8Array): Record<string, string> {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   return isUtf8(buffer) ? { [name]: buffer.toString() } : { [`${name}_base64`]: buffer.toString('base64') };
 }
+
+export const leaseText = (lease: bigint): string => lease.toString(16).padStart(lease < 0n ? 0 : 16, '0');
 
 /** `events` must end with a complete revision. */
 export function* linesOf(events: readonly Pick<Event, 'type' | 'kv'>[]): Generator<object> {
@@ -18,7 +21,7 @@ export function* linesOf(events: readonly Pick<Event, 'type' | 'kv'>[]): Generat
       yield { revision, type: 'delete', ...key, resume };
       continue;
     }
-    const leased = lease === 0n ? {} : { lease: lease.toString(16).padStart(lease < 0n ? 0 : 16, '0') };
+    const leased = lease === 0n ? {} : { lease: leaseText(lease) };
     const value = textField('value', kv.value);
     yield { revision, type: 'put', ...key, ...value, create_revision: createRevision, version, ...leased, resume };
   }

@@ -28,10 +28,10 @@ export const READS_MAX = 400;
 const ENTRIES_MAX = 200;
 
 /** As `Space.unique` makes it: the first character is the length of a count. */
-const UNIQUE = '[1-9ab][0-9a-z]{1,11}-[0-9a-z]{1,11}';
-const ID = `(?:[0-9a-f]{${NUMBER_DIGITS}}-){1,2}${UNIQUE}`;
+export const UNIQUE = '[1-9ab][0-9a-z]{1,11}-[0-9a-z]{1,11}';
+export const ID = `(?:[0-9a-f]{${NUMBER_DIGITS}}-){1,2}${UNIQUE}`;
 const after = (rest: string): RegExp => new RegExp(`^(.*?[^/])/(?:${rest})$`, 's');
-const JOBS = [ACTIVE, CLAIM, DATA, DEAD, READY, SCHEDULED];
+export const JOBS = [ACTIVE, CLAIM, DATA, DEAD, READY, SCHEDULED];
 
 /** The folders that a recipe has under its name. Other recipes may lie between them, so only these are passed over. */
 const FOLDERS: Readonly<Record<Recipe['kind'], readonly string[]>> = {

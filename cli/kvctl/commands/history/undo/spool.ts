@@ -11,7 +11,7 @@ export class Spool {
 
   /** Wait for one call before the next. */
   async store<T>(value: T): Promise<Stored<T>> {
-    this.#file ??= await RandomAccessFile.temporary(tmpdir(), 'the temporary file of kvctl undo');
+    this.#file ??= await RandomAccessFile.temporary(tmpdir(), 'the temporary file of kvctl');
     const file = this.#file;
     const position = file.size;
     await file.append(serialize(value));
