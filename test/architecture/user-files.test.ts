@@ -7,6 +7,7 @@ import { importsOf } from './scan.js';
 /** The folders and files that read other files, by what they read. */
 const READERS: Readonly<Record<string, readonly string[]>> = {
   "users' files": ['src/runtime/user-file.ts'],
+  "users' files that are too large to read at once": ['cli/kvctl/commands/transfer/import.ts'],
   'files that Hexkeep wrote or ships': [
     'src/disk/',
     'src/runtime/logging/',

@@ -37,6 +37,7 @@ const TESTED: readonly (readonly [flag: string, file: string, text?: string])[] 
   ['dispatch demo --map-port', 'test/demo/demo.test.ts', 'the map: '],
   ['dispatch demo --partitions', 'test/demo/demo.test.ts', 'partition 1 was split'],
   ['endpoint hashkv --rev', KVCTL],
+  ['export --rev', 'test/kvctl/export.long.test.ts'],
   ['get --limit', KVCTL],
   ['get --rev', KVCTL],
   ['history --limit', KVCTL],

@@ -68,6 +68,7 @@ describe.each(['hexkeep', 'etcd'] as const)('export and import on %s', { timeout
     expect(await totals(' --dry-run')).toMatchObject({ created: 257, applied: false });
     expect(await totals()).toMatchObject({ created: 257 });
     expect(await state('a/')).toEqual(expected);
+    expect(outputOf(await kvctl(source, 'export a/ --rev=0'))).toBe(readFileSync(file, 'latin1'));
     await source.kv.delete('a/é');
     const stdin = outputOf(await kvctl(source, `export a/ --rev=${revision}`));
     outputOf(await run('kvctl', ['import', '-', '--dest-prefix=copy/'], { stdin, env: envOf(target) }));

@@ -28,7 +28,7 @@ async function exportOver(onRead: (revision: number) => void): Promise<{ error: 
     onRead(revision);
     return { kvs: [{ ...KeyValue.empty(), key: Buffer.from('a'), value: Buffer.from(`at ${revision}`) }] };
   };
-  const context = { ask, global: { writeOut: 'simple' }, options: () => ({ rev: 0 }), isGiven: () => false };
+  const context = { ask, global: { writeOut: 'simple' }, options: () => ({ rev: 0 }) };
   const error = await exportKeys(context as unknown as Context, ['a', path]).catch((thrown: unknown) => thrown);
   return { error, files: readdirSync(folder.path).map((name) => readFileSync(join(folder.path, name), 'utf8')) };
 }

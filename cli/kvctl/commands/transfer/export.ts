@@ -29,6 +29,7 @@ interface Summary {
 const ATTEMPTS_MAX = 3;
 const LEASES_CACHED_MAX = 100_000;
 
+const chosenRevision = (context: Context): number => context.options<{ readonly rev: number }>().rev;
 const isCompacted = (error: unknown): boolean => errors.compacted.is(rpcCause(error));
 
 /** Returns a function that reads the seconds that a lease has left, which are 0 if it has ended. */
@@ -51,7 +52,7 @@ async function writeLines(
   append: (lines: string) => Promise<void>,
   progress?: Progress,
 ): Promise<Summary> {
-  const { rev } = context.options<{ readonly rev: number }>();
+  const rev = chosenRevision(context);
   const range = keyRange(prefix, undefined, { prefix: true, fromKey: false }) as KeyRange;
   const { header, count } = await context.ask(KVService.range, { ...range, revision: rev, countOnly: true }, 'read');
   const revision = rev || (header?.revision ?? 0);
@@ -101,7 +102,7 @@ async function save(context: Context, prefix: string, name: string): Promise<Sum
       return await writeFile(context, prefix, path, signal);
     } catch (error) {
       if (signal.aborted) throw new ExitError(Exit.interrupted, `interrupted; ${name} was not written`);
-      if (isCompacted(error) && attempt < ATTEMPTS_MAX && !context.isGiven('rev')) continue;
+      if (isCompacted(error) && attempt < ATTEMPTS_MAX && chosenRevision(context) === 0) continue;
       throw failure(error, `${name} was not written`);
     }
   }
