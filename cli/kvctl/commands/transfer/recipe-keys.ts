@@ -36,7 +36,7 @@ const WITHOUT_LANE = /^(.+)\/(?!\.lane-)[^/]+\/owner\/(?:state|sends|timers)\/./
 const OF_PROCESS = shape(
   [
     `${GROUP}/.+`,
-    `${LANE}/(?:owner|owner/calls/.+|owner/cells/[^/]+/attempts|replies/.+)`,
+    `${LANE}/(?:owner|owner/calls/.+|owner/cells/[^/]+/(?:attempts|state/)|replies/.+)`,
     `${CLAIM}/${ID}`,
     `${WAITING}/${UNIQUE}`,
   ].join('|'),
