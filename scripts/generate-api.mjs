@@ -37,6 +37,7 @@ const SECTIONS = {
   'Cell services': [
     'Service ServiceDefinition MethodContext MethodTools Send Timers QueryContext CellState CellCollection',
     'CellViews CellView CellValues CellClient CellSender ServiceCallOptions',
+    'TimerTime TimerRepeat ServiceChanges Change MethodChange DeployCheck DeployFinding',
     'ServeOptions SendStatus FinishedCall FailedCall CellWorker MethodError',
   ],
   'Ownership of resources': [

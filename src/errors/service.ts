@@ -59,6 +59,18 @@ export const serviceErrors = {
     ),
   harmfulDeploy: (obstacles: readonly string[]): RpcError =>
     new RpcError(Code.failedPrecondition, `this definition of the service cannot be served: ${obstacles.join('; ')}`),
+  invalidRepeat: (rule: unknown): RpcError =>
+    new RpcError(Code.failedPrecondition, `this worker finds no further tick for the timer's rule ${quoted(rule)}`),
+  notConverted: (converted: number, failed: number, key: string, reason: string): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `${converted} keys were converted, and ${failed} were left as they are, such as ${quoted(key)}: ${reason}`,
+    ),
+  upgradeUnfinished: (group: string): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `the service ${quoted(group)} still has keys of 0.6.0: run "kvctl service finish-upgrade" first`,
+    ),
   stillServed: (group: string, worker: string): RpcError =>
     new RpcError(
       Code.failedPrecondition,

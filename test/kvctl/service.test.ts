@@ -249,3 +249,36 @@ test('waiting calls and failures appear in the status, the doctor and the metric
     await exporting;
   }
 }, 60_000);
+
+test('waiting work of all cells is listed, run and cancelled, and cells are listed and deleted', async () => {
+  const service = client.ownership.group('clocks').service({
+    state: { ticks: typed<number>() },
+    methods: {
+      start({ timers }): void {
+        timers.set('hourly', { everyMs: 3_600_000 }, this.tick, 1);
+      },
+      tick: ({ ticks }, count: number) => ticks.put('all', (ticks.get('all') ?? 0) + count),
+    },
+    changes: { methods: { tick: { formerly: 'beat', version: 2, up: (text: string) => text.length } } },
+  });
+  const worker = await service.serve();
+  for (const cell of ['a', 'b', 'c']) await service.at(cell).start();
+  expect((await json('service timers clocks')).timers).toMatchObject(
+    Array(3).fill({ id: 'timers/hourly', method: 'tick', repeat: 'every 3600000 ms', input: '1' }),
+  );
+  expect(await kvctl('service run clocks a timers/hourly')).toMatchObject({ code: 0, stdout: '1 due\n' });
+  await until('the tick', async () => (await service.collections('a').ticks.get('all')) === 1);
+  expect(await kvctl('service call clocks a tick 5')).toMatchObject({
+    stderr: expect.stringContaining('--input-version'),
+  });
+  expect((await kvctl('service call clocks a beat "abc" --input-version=1')).code).toBe(0);
+  expect(await service.collections('a').ticks.get('all')).toBe(4);
+  expect(await kvctl('service delete clocks b')).toMatchObject({ code: 0, stdout: '1 deleted\n' });
+  expect((await kvctl('service cancel clocks --all-cells --method=start')).stdout).toBe('0 cancelled\n');
+  expect((await kvctl('service cancel clocks --all-cells --method=beat')).stdout).toBe('2 cancelled\n');
+  expect((await json('service cells clocks')).cells).toEqual([{ cell: 'a' }]);
+  expect((await kvctl('service delete clocks --whole-service')).stderr).toContain('stop all its workers first');
+  await worker.close();
+  expect((await kvctl('service delete clocks --whole-service')).code).toBe(0);
+  expect((await client.kv.prefix('clocks/')).kvs).toEqual([]);
+});

@@ -119,9 +119,9 @@ export const servicesMutants: readonly Mutant[] = [
     replace: '',
   }),
   mutant('timer-runs-early', 'A timer is stored with a due time that is 20 ms before its time.', {
-    file: `${FOLDER}/method/outgoing.ts`,
-    find: 'this.#run.now + delayMs)',
-    replace: 'this.#run.now + delayMs - 20)',
+    file: `${FOLDER}/stored/timer-times.ts`,
+    find: 'nowMs + Math.max(0, when as number))',
+    replace: 'nowMs + Math.max(0, when as number) - 20)',
   }),
   mutant(
     'earlier-timer-keeps-wake-up',

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { type Client, type TimerTime, typed } from '../../../src/client/index.js';
+import { cellKeys } from '../../support/service-keys.js';
 import { collect, inScene } from './recipe-scene.js';
 
 const QUIET = { onError: () => {} };
@@ -58,6 +59,52 @@ it('repeats a timer in its rhythm, runs missed ticks once, and goes on after fai
     const seconds = (await meters.at('m').reads()).map((ms) => Math.floor((ms - startMs) / 1_000));
     expect(seconds).toEqual([5, 10, 32, 35, 140, 145]);
     expect(await collect(meters.sends('m'))).toMatchObject([{ state: 'pending', failures: 0, error: undefined }]);
+  }));
+
+it.each([{ everyMs: 2_000 }, { everyMs: 2_000, at: 0 }, { cron: '*/2 * * * * *' }])(
+  'keeps the ticks of %j if it is set again',
+  (when) =>
+    inScene(async ({ client, sleep }) => {
+      const meters = metersOf(client);
+      await using _ = await meters.serve();
+      await meters.at('m').start(when);
+      await sleep(10);
+      const before = (await meters.at('m').reads()).length;
+      for (let i = 0; i < 20; i++) await Promise.all([meters.at('m').start(when), sleep(500)]);
+      expect((await meters.at('m').reads()).length - before).toBe(5);
+    }),
+);
+
+it('gives each tick all attempts, and keeps a timer whose rule it cannot read', () =>
+  inScene(async ({ client, sleep }) => {
+    let runs = 0;
+    const service = client.ownership.group('nightly').service({
+      attemptsMax: 3,
+      retryDelayMs: 20,
+      methods: {
+        start({ timers }): void {
+          timers.set('t', { everyMs: 5_000 }, this.fail);
+        },
+        fail() {
+          throw new Error(`run ${++runs}`);
+        },
+      },
+    });
+    await using _ = await service.serve(QUIET);
+    await service.at('a').start();
+    await sleep(16_000);
+    expect(runs).toBe(9);
+    const key = `${cellKeys('nightly', 'a').timers}t`;
+    await client.kv.put(
+      key,
+      JSON.stringify({ method: 'fail', dueMs: 9e12, repeat: { cron: '* * * * *', timeZone: 'Mars' } }),
+    );
+    await service.runNow('a', 'timers/t');
+    await sleep(1_000);
+    expect([runs, await collect(service.deadLetters('a'))]).toMatchObject([
+      9,
+      [{ error: expect.stringContaining('Mars') }],
+    ]);
   }));
 
 it.each([-5_000, { at: 0 }])('runs a timer for %j at once', (when) =>

@@ -144,15 +144,64 @@ it('lets a chosen ID take effect once, whichever versions repeat it', () =>
       [1, 0],
       [1, 2],
       [2, 1],
+      [0, 2],
+      [2, 0],
     ].entries())
       for (const i of order) await expireBy[i]?.('p', { id: String(id) });
-    expect(await next.collections('a').counts.get('expired')).toBe(4);
+    expect(await next.collections('a').counts.get('expired')).toBe(6);
 
     await old.at('a').offer('p', { id: 'x' });
     await next.at('a').offer({ id: 'p', isUrgent: false }, { id: 'x' });
     await next.at('a').offer({ id: 'q', isUrgent: true }, { id: 'y' });
     await last.at('a').offer({ id: 'q', isUrgent: true }, { id: 'y' });
     await expect(next.at('a').offer({ id: 'q', isUrgent: false }, { id: 'y' })).rejects.toThrow('with another input');
+  }));
+
+it('refuses a version that returns with another meaning, until its abandoned shapes are removed', () =>
+  inScene(async ({ client }) => {
+    const group = client.ownership.group('trips');
+    const base = { state: { lengths: typed<number>() }, methods: { nothing: () => {} } };
+    const inUnits = (perKm: number, up: (km: number) => number) =>
+      group.service({ ...base, changes: { collections: { lengths: { version: 2, up, down: (n) => n / perKm } } } });
+    const [km, metres, cm] = [group.service(base), inUnits(1e3, (n) => n * 1e3), inUnits(1e5, (n) => n * 1e5)];
+    for (const one of [km, metres, km, metres]) await (await one.serve()).close();
+    await metres.collections('a').lengths.put('1', 2_000);
+    await using _ = await km.serve();
+    await expect(cm.serve()).rejects.toMatchObject(refusal('of a definition that was rolled back'));
+    expect(await km.convertAll()).toBe(1);
+    await cm.serve();
+    expect(await cm.collections('a').lengths.get('1')).toBe(200_000);
+  }));
+
+it('checks a collection that returns, converts what fits, and admits an old worker beside its peers', () =>
+  inScene(async ({ client }) => {
+    const group = client.ownership.group('notes');
+    const methods = { nothing: () => {} };
+    const withNotes = (notes: z.ZodType, changes = {}) => group.service({ state: { notes }, methods, changes });
+    const [without, texts] = [group.service({ methods }), withNotes(z.string())];
+    for (const one of [without, texts]) await (await one.serve()).close();
+    for (const text of ['7', 'x']) await texts.collections('a').notes.put(text, text);
+    await without.serve();
+    await expect(withNotes(z.number()).serve()).rejects.toMatchObject(refusal('does not fit the schema'));
+    const up = (text: string) => (text === 'x' ? text : Number(text));
+    const converting = withNotes(z.number(), { collections: { notes: { version: 2, up } } });
+    await expect(converting.convertAll()).rejects.toMatchObject(refusal('1 keys were converted, and 1 were left'));
+    expect([await converting.collections('a').notes.get('7'), await texts.collections('a').notes.get('x')]).toEqual([
+      7,
+      'x',
+    ]);
+
+    const added = group.service({
+      methods: {
+        ...methods,
+        later({ timers }): void {
+          timers.set('t', 1e6, this.later);
+        },
+      },
+    });
+    await added.serve();
+    await added.send('b').later();
+    await without.serve({ onError: () => {} });
   }));
 
 it('takes the input of a direct call only with its version', () =>

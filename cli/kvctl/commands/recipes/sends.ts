@@ -2,7 +2,8 @@
 
 import type { SendStatus } from '../../../../src/client/index.js';
 import { allSends, CellSends } from '../../../../src/client/recipes/service/control/sends.js';
-import { cellsOf } from '../../../../src/client/recipes/service/stored/items.js';
+import { aliasesOf } from '../../../../src/client/recipes/service/deploy/routes.js';
+import { cellsOf, itemsOf } from '../../../../src/client/recipes/service/stored/items.js';
 import { refuse } from '../../exit.js';
 import type { ReportRecord } from '../../output/report.js';
 import type { Run } from '../../syntax/command-spec.js';
@@ -109,17 +110,21 @@ const onWaiting = (done: string, action: 'runNow' | 'cancel'): Run =>
     if (context.isGiven('method') && (ids.length > 0 || method === ''))
       refuse('--method takes the name of a method, and limits --all or --all-cells');
     const access = await openService(target);
-    const apply = (one: string, id: string): Promise<boolean> => new CellSends(access, one, {})[action](id);
     if (cell !== undefined && !all) {
-      const change = { done, expected: 'a send or a timer', apply: (id: string) => apply(cell, id) };
-      return changeEach({ ...target, name: `${name}/${cell}`, rest: ids }, change);
+      const apply = (id: string): Promise<boolean> => new CellSends(access, cell, {})[action](id);
+      return changeEach(
+        { ...target, name: `${name}/${cell}`, rest: ids },
+        { done, expected: 'a send or a timer', apply },
+      );
     }
-    // What runs and fails again would be listed again, so the listing comes first.
-    const chosen: Pick<SendStatus, 'cell' | 'id'>[] = [];
-    for await (const one of cell === undefined ? allSends(access, {}) : new CellSends(access, cell, {}).list())
-      if (method === '' || one.method === toUtf8(method)) chosen.push({ cell: one.cell, id: one.id });
     let count = 0;
-    for (const one of chosen) count += Number(await apply(one.cell, one.id));
+    for await (const one of cell === undefined
+      ? itemsOf(access, { hasValues: false }, {})
+      : new CellSends(access, cell, {}).work()) {
+      if (one.kind === 'value' || (method !== '' && ![one.method, ...aliasesOf(one.record)].includes(toUtf8(method))))
+        continue;
+      count += Number(await new CellSends(access, one.keys.cell, {})[action](one.id, one));
+    }
     await printCount(context, count, done);
   });
 

@@ -6,7 +6,9 @@ import { resourceId } from '../../../../src/client/recipes/ownership/context.js'
 import { isLane } from '../../../../src/client/recipes/ownership/lanes.js';
 import { Layout } from '../../../../src/client/recipes/ownership/layout.js';
 import { serviceCallOptions } from '../../../../src/client/recipes/service/caller/request.js';
+import { formsOf } from '../../../../src/client/recipes/service/deploy/forms.js';
 import { readManifest } from '../../../../src/client/recipes/service/deploy/manifest.js';
+import { aliasesOf } from '../../../../src/client/recipes/service/deploy/routes.js';
 import { finishUpgrade } from '../../../../src/client/recipes/service/migration/upgrade.js';
 import { type CellKeys, keysOf, splitName } from '../../../../src/client/recipes/service/stored/keys.js';
 import { objectOf } from '../../../../src/client/recipes/service/stored/results.js';
@@ -188,10 +190,11 @@ export const waiting = onRecipe(async (target) => {
   all.sort((a, b) => a.place[0] - b.place[0] || a.place[1] - b.place[1]);
   const records: ReportRecord[] = [];
   for (const { kind, name: path, kv, dueMs } of await limited(context, all)) {
-    const [method, id] = splitName(path);
+    const [storedName, id] = splitName(path);
     const { value } = (await client.kv.get(kv.key, { revision })) ?? kv;
-    const stored = objectOf<{ input?: unknown }>(value);
-    const input = stored === undefined ? utf8(value) : (JSON.stringify(stored.input) ?? '');
+    const stored = objectOf<{ input?: unknown; aliases?: unknown }>(value);
+    const method = aliasesOf(stored ?? {}).at(-1) ?? storedName;
+    const input = stored === undefined ? utf8(value) : (JSON.stringify(formsOf(stored.input).at(-1)?.value) ?? '');
     const ageMs = dueMs === undefined ? await ageMsOf(reader, [kv]) : Date.now() - dueMs;
     records.push(Object.entries({ kind, method, id, age_seconds: seconds(ageMs), input }));
   }

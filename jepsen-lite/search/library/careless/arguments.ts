@@ -50,6 +50,7 @@ const SCHEMA_OPTIONS = ['schema', 'state', 'stored', 'queries'];
 export const FOREIGN: Readonly<Record<string, () => unknown>> = {
   MethodDescriptor: () => KVService.range,
   AlarmMember: () => ({ memberID: 1n, alarm: 1 }),
+  Date: () => new Date(0),
   Iterable: () => [['a', 2]],
 };
 

@@ -242,7 +242,8 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
   }
 
   /**
-   * Rewrites the values, timers and failed sends that have only a former name or shape, and resolves to their number. It is safe beside
+   * Rewrites the values, timers and failed sends that have only a former name or shape, or that of a version which was rolled back.
+   * Resolves to their number. If a conversion fails, it does the others, and then rejects with FAILED_PRECONDITION. It is safe beside
    * running workers, and to repeat. `timeoutMs` applies to each request.
    */
   async convertAll(options: CallOptions = {}): Promise<number> {

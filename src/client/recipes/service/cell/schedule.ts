@@ -160,7 +160,7 @@ export class Schedule {
       id,
       arrival,
       dueMs,
-      earlierFailures: record.failures ?? 0,
+      earlierFailures: record.failures || Number(record.error !== undefined),
     });
   }
 

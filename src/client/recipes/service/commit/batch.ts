@@ -19,7 +19,7 @@ import type { Backlog } from '../cell/backlog.js';
 import type { Answer, Call } from '../cell/call.js';
 import type { Contents } from '../cell/contents.js';
 import type { Schedule } from '../cell/schedule.js';
-import { type Addressed, routeOf } from '../deploy/routes.js';
+import { routeOf } from '../deploy/routes.js';
 import { contextOf } from '../method/context.js';
 import type { Misplaced } from '../method/misplaced.js';
 import { Run, type RunningCell, type Success } from '../method/run.js';
@@ -29,7 +29,8 @@ import type { Memory } from '../reads/memory.js';
 import { traceRun } from '../spans.js';
 import { deletionOf, isDeletedWith } from '../stored/deletion.js';
 import { objectOf } from '../stored/results.js';
-import { decodeSend } from '../stored/sends.js';
+import { decodeSend, type SendRecord } from '../stored/sends.js';
+import { nextTickMs } from '../stored/timer-times.js';
 import { type LaneAccess, resultLease } from '../worker/serving.js';
 import { Footprint } from './footprint.js';
 import { nestWrites } from './nest-writes.js';
@@ -183,7 +184,8 @@ export class Batch implements RunningCell, CommitSource {
     const { keys } = this.memory;
     for (const [name, { key }] of this.writes.latest)
       if (isDeletedWith(keys, name)) this.writes.set(name, { key, value: undefined, lease: 0n });
-    this.#parts.push({ op: deletionOf(keys, this.#contents.wake?.value, await resultLease(this.lane.serving)) });
+    const lease = await resultLease(this.lane.serving);
+    for (const op of deletionOf(keys, this.#contents.wake?.value, lease)) this.#parts.push({ op });
   }
 
   #moveWakeUp(): WakeUpChange {
@@ -290,7 +292,8 @@ export class Batch implements RunningCell, CommitSource {
     const { serving, watch } = this.lane;
     const { environment } = serving.connection;
     const { cell } = this.memory.keys;
-    const request = call.kind === 'call' ? objectOf<Omit<Addressed, 'method'>>(json) : decodeSend(call.kind, json);
+    const request =
+      call.kind === 'call' ? objectOf<Pick<SendRecord, 'input' | 'aliases'>>(json) : decodeSend(call.kind, json);
     if (request === undefined || 'malformed' in request)
       return failed(
         serviceErrors.malformedCall(call.source.kind === 'direct' ? call.name : textOfName(call.source.name)),
@@ -301,6 +304,10 @@ export class Batch implements RunningCell, CommitSource {
       return failed((isQuery ? serviceErrors.queryCalledAsMethod : serviceErrors.unknownMethod)(call.method, cell));
     }
     const { forms } = route;
+    const { repeat }: SendRecord = request;
+    // Its success would end a timer that should repeat.
+    if (call.kind === 'timer' && repeat !== undefined && nextTickMs(repeat, wallMs(environment)) === undefined)
+      return failed(serviceErrors.invalidRepeat(repeat));
     call.presentMethod = route.name;
     if (forms.usableOf(request.input) === undefined)
       return failed(serviceErrors.inputOfOtherVersion(cell, forms.mismatchOf(request.input)));

@@ -5,7 +5,7 @@ import { nameOf, nameOfText } from '../../../base/bytes.js';
 import { uniqueId } from '../../../base/random.js';
 import { op } from '../../../kv/txn.js';
 import type { Call, Earlier } from '../cell/call.js';
-import { aliasesOf } from '../deploy/routes.js';
+import { aliasesOf, routeOf } from '../deploy/routes.js';
 import { carriedHash } from '../stored/input-hash.js';
 import type { CellKeys } from '../stored/keys.js';
 import { objectOf } from '../stored/results.js';
@@ -48,9 +48,13 @@ export async function findDifferences(
   return (await Promise.all(found)).flat();
 }
 
-/** The keys of the results of a chosen ID under the later names of its method. */
-export const aliasResultsOf = (keys: CellKeys, { json, method, id }: Call): string[] =>
-  [...new Set(aliasesOf(objectOf(json) ?? {}))].filter((name) => name !== method).map((name) => keys.result(name, id));
+/** The keys of the results of a chosen ID under the other names that the request or the worker has for its method. */
+export function aliasResultsOf({ serving }: LaneAccess, keys: CellKeys, { json, method, id }: Call): string[] {
+  const request = objectOf<object>(json) ?? {};
+  const names = new Set([...aliasesOf(request), ...(routeOf(serving.routes, method, request)?.names ?? [])]);
+  names.delete(method);
+  return Array.from(names, (name) => keys.result(name, id));
+}
 
 export async function readEarlier(lane: LaneAccess, keys: CellKeys, call: Call): Promise<Earlier> {
   const hasChosenId = call.kind !== 'timer' && carriedHash(call.json) !== undefined;
@@ -58,7 +62,7 @@ export async function readEarlier(lane: LaneAccess, keys: CellKeys, call: Call):
   const [[result], [marker], ...ofAliases] = await Promise.all([
     read(lane, op.get(keys.result(call.method, call.id))),
     hasChosenId ? read(lane, op.get(keys.ids + call.name)) : [],
-    ...(hasChosenId ? aliasResultsOf(keys, call) : []).map((key) => read(lane, op.get(key))),
+    ...(hasChosenId ? aliasResultsOf(lane, keys, call) : []).map((key) => read(lane, op.get(key))),
   ]);
   return { result, marker, aliasResults: ofAliases.map(([one]) => one) };
 }

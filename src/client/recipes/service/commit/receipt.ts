@@ -6,6 +6,7 @@ import { wallMs } from '../../../base/environment.js';
 import type { Read } from '../../../stm/read-set.js';
 import { utf8 } from '../../shared/reader.js';
 import type { Answer, Call, StoredSource } from '../cell/call.js';
+import { updated } from '../deploy/routes.js';
 import { assume } from '../method/cached-reads.js';
 import type { RunningCell } from '../method/run.js';
 import { afterFailure } from '../stored/failures.js';
@@ -60,7 +61,8 @@ export class Receipt {
     this.#inputHash = call.kind === 'timer' ? undefined : carriedHash(this.json);
     const hasResult = call.kind === 'call' || this.#inputHash !== undefined;
     this.#result = hasResult ? nameOfText(keys.result(call.method, call.id)) : undefined;
-    this.#aliasResults = this.#inputHash === undefined ? NO_NAMES : aliasResultsOf(keys, call).map(nameOfText);
+    this.#aliasResults =
+      this.#inputHash === undefined ? NO_NAMES : aliasResultsOf(cell.lane, keys, call).map(nameOfText);
   }
 
   get hasResult(): boolean {
@@ -129,7 +131,14 @@ export class Receipt {
   #nextTick(): Uint8Array | undefined {
     const { failures: _failures, error: _error, made: _made, ...record } = decodeSend('timer', this.json);
     const dueMs = this.#nextTickMs(record);
-    return dueMs === undefined ? undefined : encodeSend({ ...record, dueMs });
+    if (dueMs === undefined) return undefined;
+    const { routes } = this.#cell.lane.serving;
+    try {
+      return encodeSend({ ...(updated(routes, this.#call.method, record) ?? record), dueMs });
+    } catch {
+      // The timer must go on. `convertAll` reports why its conversion fails.
+      return encodeSend({ ...record, dueMs });
+    }
   }
 
   /** A send becomes a retry, and a retry or a timer is rewritten. After the last attempt, each becomes a dead letter. */
@@ -142,14 +151,17 @@ export class Receipt {
     const made = record.made ?? stampOf(revision, record.order ?? lane.serving.nextOrder(), '');
     const { connection, retryPolicy } = lane.serving;
     const next = afterFailure(connection.environment, { ...record, made }, answer.error, mayRetry, retryPolicy);
-    // A timer that repeats goes on at its next tick, whatever has become of this one.
+    // A timer that repeats goes on at its next tick, with all its attempts.
     const tickMs = mayRetry && kind === 'timer' ? this.#nextTickMs(record) : undefined;
     const dueMs = tickMs === undefined ? next.dueMs : Math.min(tickMs, next.dueMs ?? tickMs);
     const isDeadLetter = dueMs === undefined;
     const live = kind === 'timer' ? textOfName(this.#name) : memory.keys.retries + name;
     const dead = `${memory.keys.dead}${kind === 'timer' ? `timers/${id}` : `sends/${name}`}`;
     this.#write(this.#name, undefined);
-    this.#write(nameOfText(isDeadLetter ? dead : live), encodeSend({ ...next, dueMs }));
+    this.#write(
+      nameOfText(isDeadLetter ? dead : live),
+      encodeSend({ ...next, dueMs, ...(dueMs !== undefined && dueMs === tickMs && { failures: 0 }) }),
+    );
     return { ...answer, isDeadLetter };
   }
 

@@ -12,8 +12,9 @@ import type { GroupAccess } from '../../ownership/context.js';
 import { LANES } from '../../ownership/lanes.js';
 import { decodeWorker } from '../../ownership/records.js';
 import { commitOnce } from '../../shared/commits.js';
+import { isOutOfSpace } from '../../shared/full-store.js';
 import { utf8 } from '../../shared/reader.js';
-import type { UpgradeGate } from '../migration/upgrade.js';
+import { hasOldKeys, type UpgradeGate } from '../migration/upgrade.js';
 import { deletionOf } from '../stored/deletion.js';
 import type { Expiry } from '../stored/expiry.js';
 import { keysOf } from '../stored/keys.js';
@@ -33,27 +34,26 @@ export async function deleteCell(
   await access.upgrade.pass(options);
   const keys = keysOf(layout, cell);
   const wake = await kv.get(keys.wake, remaining());
+  const commit = async (lease: bigint | undefined): Promise<boolean> => {
+    const request = { success: deletionOf(keys, wake?.value, lease), reserve: SpaceReserve.FULL_RESERVE };
+    const { responses } = await commitOnce(connection, request, remaining());
+    return responses.some(({ responseDeleteRange }) => (responseDeleteRange?.deleted ?? 0) > 0);
+  };
   for (;;) {
-    const lease = await waitForShared(
-      environment,
-      expiry.lease(RESULT_SECONDS),
-      remaining(),
-      'the store did not respond',
-    );
-    // A deletion must be possible in a full store.
-    const request = { success: [deletionOf(keys, wake?.value, lease)], reserve: SpaceReserve.FULL_RESERVE };
     try {
-      const [nested] = (await commitOnce(connection, request, remaining())).responses;
-      const responses = nested?.responseTxn?.responses ?? [];
-      return responses.some(({ responseDeleteRange }) => (responseDeleteRange?.deleted ?? 0) > 0);
+      const leasing = expiry.lease(RESULT_SECONDS);
+      return await commit(await waitForShared(environment, leasing, remaining(), 'the store did not respond'));
     } catch (error) {
+      // A deletion must be possible in a store that takes no put at all. It then takes none of a method either.
+      if (isOutOfSpace(error)) return await commit(undefined);
       if (!expiry.recoversFrom(error)) throw error;
     }
   }
 }
 
 /** Rejects with FAILED_PRECONDITION while the group has a worker. Keys under the group's name that are not the service's stay. */
-export async function deleteService({ connection, kv, layout, upgrade }: Access, options: CallOptions): Promise<void> {
+export async function deleteService(access: Access, options: CallOptions): Promise<void> {
+  const { connection, kv, layout, upgrade } = access;
   const remaining = sharingTimeout(connection.environment, options);
   await upgrade.pass(options);
   for (;;) {
@@ -66,6 +66,7 @@ export async function deleteService({ connection, kv, layout, upgrade }: Access,
     const [[worker] = [], [fence] = []] = [workers.get(false), workers.get(true)];
     if (format?.kvs.length === 0 && (resources?.count ?? 0) > 0) throw serviceErrors.noService(layout.name);
     if (worker !== undefined) throw serviceErrors.stillServed(layout.name, decodeWorker(worker.value).name);
+    if (await hasOldKeys(access, (request) => request(remaining()))) throw serviceErrors.upgradeUnfinished(layout.name);
     const noneSince = when.createRevision(layout.workers, '<', (header?.revision ?? 0) + 1);
     const request = {
       compare: [when.all(noneSince, prefixEnd(layout.workers))],

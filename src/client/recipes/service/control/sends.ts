@@ -72,7 +72,7 @@ const oldestFirst = (a: Listed, b: Listed): number =>
 
 function statusOf({ keys, id, kind, state, method, record }: StoredWork): SendStatus {
   const { input, dueMs, repeat, failures = 0, error } = record;
-  const liveState = failures > 0 ? 'retrying' : 'pending';
+  const liveState = failures > 0 || error !== undefined ? 'retrying' : 'pending';
   return {
     cell: keys.cell,
     id,
@@ -135,11 +135,14 @@ export class CellSends {
 
   /** It reads the folders in the order in which failures move a key, so it may list one twice, but misses none for that reason. */
   async *list(kinds: readonly SendKind[] = KINDS): AsyncGenerator<SendStatus> {
+    for await (const work of this.work(kinds)) yield statusOf(work);
+  }
+
+  async *work(kinds: readonly SendKind[] = KINDS): AsyncGenerator<StoredWork> {
     await this.#access.upgrade.pass(this.#options);
     for (const kind of kinds) {
       for (const state of ['queued', 'scheduled', 'dead'] as const)
-        if (state !== 'queued' || kind === 'send')
-          for await (const work of this.#under(kind, state)) yield statusOf(work);
+        if (state !== 'queued' || kind === 'send') yield* this.#under(kind, state);
     }
   }
 
@@ -165,8 +168,8 @@ export class CellSends {
   }
 
   /** A send that waits for its first attempt is due already. A dead letter gets all its attempts again. */
-  runNow(id: string): Promise<boolean> {
-    return this.#change(id, async (work, options) => {
+  runNow(id: string, known?: StoredWork): Promise<boolean> {
+    return this.#change(id, known, async (work, options) => {
       if (work.state === 'dead') return (await this.#requeue([work], options)) === 1;
       const { environment } = this.#access.connection;
       const { kv, record } = work;
@@ -182,8 +185,8 @@ export class CellSends {
   }
 
   /** The commit of a run compares the same key, so exactly one of the two succeeds. */
-  cancel(id: string): Promise<boolean> {
-    return this.#change(id, async ({ kind, name, kv }, options) => {
+  cancel(id: string, known?: StoredWork): Promise<boolean> {
+    return this.#change(id, known, async ({ kind, name, kv }, options) => {
       const success = [op.delete(kv.key), ...(kind === 'send' ? [op.delete(this.#keys.ids + name)] : [])];
       // The key of a timer may change faster than a request takes.
       const compare = [kind === 'timer' ? when.exists(kv.key) : when.modRevision(kv.key, '=', kv.modRevision)];
@@ -191,12 +194,17 @@ export class CellSends {
     });
   }
 
-  /** `change` resolves to false if the key has changed since it was found. */
-  async #change(id: string, change: (work: StoredWork, options: CallOptions) => Promise<boolean>): Promise<boolean> {
+  /** `change` resolves to false if the key has changed since it was found. `known` saves the search. */
+  async #change(
+    id: string,
+    known: StoredWork | undefined,
+    change: (work: StoredWork, options: CallOptions) => Promise<boolean>,
+  ): Promise<boolean> {
     const parsed = parseId(id);
     if (parsed === undefined) return false;
     const remaining = sharingTimeout(this.#access.connection.environment, this.#options);
     await this.#access.upgrade.pass(this.#options);
+    if (known !== undefined && (await change(known, remaining()))) return true;
     for (;;) {
       const work = await this.#find(parsed.kind, parsed.name, remaining);
       if (work === undefined || (await change(work, remaining()))) return work !== undefined;

@@ -9,10 +9,10 @@ import { commitRepeatable } from '../../shared/commits.js';
 import { utf8 } from '../../shared/reader.js';
 import { codecOf, type Definition } from '../definition.js';
 import { itemsOf, type StoredValue, type StoredWork } from '../stored/items.js';
-import type { Forms } from './forms.js';
-import { lostSince, manifestOf, readManifest, type Scope } from './manifest.js';
+import { type Forms, formsOf } from './forms.js';
+import { type Doubts, doubtsOf, isEarlier, type Manifest, manifestOf, readManifest } from './manifest.js';
 import { aliasesOf, routeOf } from './routes.js';
-import { publishedOf, type RunningWorker, readFormerUses, readWorkers, writtenBy } from './running.js';
+import { namesOf, publishedOf, type RunningWorker, readFormerUses, readWorkers, writtenBy } from './running.js';
 
 const quoted = JSON.stringify;
 
@@ -27,7 +27,7 @@ export interface DeployFinding {
 }
 
 export interface DeployCheck {
-  /** What the definition would break. `serve` refuses it unless this is empty. */
+  /** What the definition could not run or read. `serve` refuses it for those that the last definition could. */
   readonly obstacles: readonly DeployFinding[];
   /** What still depends on a `formerly`, `up` or `down` of the definition. One that no finding names can be removed. */
   readonly needed: readonly DeployFinding[];
@@ -66,11 +66,16 @@ class Survey {
   readonly obstacles = new Findings();
   readonly needed = new Findings();
   readonly #definition: Definition;
-  readonly #lost: Scope;
+  readonly #lost: Doubts['lost'];
+  readonly #reused: Doubts['reused'];
+  /** Whether it also reports the obstacles that the previous definition has had. */
+  readonly #isWhole: boolean;
 
-  constructor(definition: Definition, lost: Scope) {
+  constructor(definition: Definition, { lost, reused }: Doubts, isWhole: boolean) {
     this.#definition = definition;
     this.#lost = lost;
+    this.#reused = reused;
+    this.#isWhole = isWhole;
   }
 
   addWorker(worker: RunningWorker): void {
@@ -104,7 +109,7 @@ class Survey {
     const route = routeOf(this.#definition.routes, method, record);
     const subject = { kind: 'method', name: route?.name ?? (names.at(-1) as string) } as const;
     const example = `${quoted(id)} of the cell ${quoted(keys.cell)}`;
-    const isLost = names.some((name) => this.#lost.methods.has(name));
+    const isLost = this.#isWhole || names.some((name) => this.#lost.methods.has(name));
     if (route === undefined) {
       const problem = `a send or timer waits for the missing method ${quoted(subject.name)}: keep it, declare its new name with "formerly", or cancel them`;
       if (isLost) this.obstacles.add(subject, problem, example);
@@ -112,6 +117,12 @@ class Survey {
     }
     if (!names.includes(route.name))
       this.needed.add(subject, `a send or timer has only a former name of ${quoted(route.name)}`, example);
+    else if (record.inputHash !== undefined && method !== route.name)
+      this.needed.add(
+        subject,
+        `a send has its ID under a former name of ${quoted(route.name)}: let it run, or cancel it`,
+        example,
+      );
     this.#addForm(subject, route.forms, record.input, isLost, example);
   }
 
@@ -119,6 +130,14 @@ class Survey {
   #addForm(subject: Subject, forms: Forms, stored: unknown, isLost: boolean, example: string): boolean {
     const usable = forms.usableOf(stored);
     const what = `${subject.kind === 'method' ? 'a waiting input' : 'a value'} of ${quoted(subject.name)}`;
+    if (
+      this.#reused[`${subject.kind}s`].has(subject.name) &&
+      formsOf(stored).some(({ version }) => version === forms.version)
+    ) {
+      const problem = `${what} has version ${forms.version} of a definition that was rolled back, with another "up": run convertAll() of the running definition, which removes that version`;
+      this.obstacles.add(subject, problem, example);
+      return false;
+    }
     if (usable === undefined && isLost) this.obstacles.add(subject, forms.mismatchOf(stored), example);
     if (usable !== undefined && usable.version < forms.version)
       this.needed.add(subject, `${what} has only version ${usable.version}`, example);
@@ -129,7 +148,8 @@ class Survey {
     const { keys, place, collection: name, id, kv } = item;
     const definition = this.#definition;
     const [forms, isLost] = [definition.forms.get(name), this.#lost.collections.has(name)];
-    if (!isLost && (forms === undefined || forms.oldestRead === forms.version)) return;
+    const isChecked = isLost || this.#isWhole;
+    if (!isChecked && !this.#reused.collections.has(name)) return;
     const subject = { kind: 'collection', name } as const;
     const example = `${quoted(id)} of the cell ${quoted(keys.cell)}`;
     if (forms === undefined || !definition[place].has(name)) {
@@ -139,28 +159,44 @@ class Survey {
       return;
     }
     const stored = parsedOf(item);
-    if (stored === undefined || !this.#addForm(subject, forms, stored, isLost, example) || !isLost) return;
+    if (stored === undefined || !this.#addForm(subject, forms, stored, isChecked, example) || !isChecked) return;
     const { error } = await codecOf(definition, keys, place, name).decode(id, kv.value);
     const problem = `a value of ${quoted(name)} does not fit the schema: declare its conversion in "changes", or correct it`;
     if (error !== undefined) this.obstacles.add(subject, problem, `${example}: ${error.message}`);
   }
 }
 
-/** Unless it `isWhole`, it reads the cells' keys only if the definition understands less than the previous one. */
-async function survey(access: GroupAccess, definition: Definition, isWhole: boolean, options: CallOptions) {
-  const [manifest, workers] = await Promise.all([readManifest(access, options), readWorkers(access, options)]);
-  const lost = lostSince(manifest, definition);
-  const found = new Survey(definition, lost);
+/** Unless it `isWhole`, it reads the cells' keys only if there are doubts. */
+async function survey(
+  access: GroupAccess,
+  definition: Definition,
+  { manifest, workers }: Served,
+  isWhole: boolean,
+  options: CallOptions,
+): Promise<DeployCheck> {
+  const doubts = doubtsOf(manifest, definition);
+  const found = new Survey(definition, doubts, isWhole);
   for (const worker of workers) found.addWorker(worker);
-  if (isWhole || lost.methods.size + lost.collections.size > 0) {
+  const has = (kind: 'methods' | 'collections'): boolean =>
+    isWhole || doubts.lost[kind].size + doubts.reused[kind].size > 0;
+  if (has('methods') || has('collections')) {
     for (const { method, version } of await readFormerUses(access, options)) found.addFormerUse(method, version);
-    const hasValues = isWhole || lost.collections.size > 0;
-    for await (const item of itemsOf(access, { hasValues }, options)) {
+    for await (const item of itemsOf(access, { hasValues: has('collections') }, options)) {
       if (item.kind === 'value') await found.addValue(item);
       else found.addWork(item);
     }
   }
-  return { manifest, obstacles: found.obstacles.all, needed: found.needed.all };
+  return { obstacles: found.obstacles.all, needed: found.needed.all };
+}
+
+interface Served {
+  readonly manifest: Manifest | undefined;
+  readonly workers: readonly RunningWorker[];
+}
+
+async function readServed(access: GroupAccess, options: CallOptions): Promise<Served> {
+  const [manifest, workers] = await Promise.all([readManifest(access, options), readWorkers(access, options)]);
+  return { manifest, workers };
 }
 
 /** See `Service.checkDeploy`. */
@@ -169,13 +205,18 @@ export async function checkDeploy(
   definition: Definition,
   options: CallOptions,
 ): Promise<DeployCheck> {
-  const { obstacles, needed } = await survey(access, definition, true, options);
-  return { obstacles, needed };
+  return await survey(access, definition, await readServed(access, options), true, options);
 }
 
 /** Rejects with FAILED_PRECONDITION if the definition has obstacles, and otherwise makes it the latest one. */
 export async function admitDefinition(access: GroupAccess, definition: Definition, signal: AbortSignal): Promise<void> {
-  const { manifest, obstacles } = await survey(access, definition, false, { signal });
+  const served = await readServed(access, { signal });
+  const { manifest, workers } = served;
+  // A worker of the previous version may restart during a rollout. It can do no harm that its running peers cannot.
+  const names = new Set(namesOf(definition));
+  const hasPeer = workers.some(({ service }) => names.symmetricDifference(new Set(service)).size === 0);
+  if (hasPeer && isEarlier(manifest, definition)) return;
+  const { obstacles } = await survey(access, definition, served, false, { signal });
   if (obstacles.length > 0) throw serviceErrors.harmfulDeploy(obstacles.map(({ message }) => message));
   const next = JSON.stringify(manifestOf(definition, manifest));
   if (next === JSON.stringify(manifest)) return;

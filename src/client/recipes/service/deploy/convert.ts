@@ -2,46 +2,77 @@
 
 import type { KeyValue } from '../../../../../proto/gen/kv.js';
 import type { RequestOpInit } from '../../../../../proto/gen/rpc.js';
+import { serviceErrors } from '../../../../errors/service.js';
 import { afterEffect } from '../../../../errors.js';
+import { messageOf } from '../../../base/callbacks.js';
 import { NESTED_PER_TXN_MAX } from '../../../base/limits.js';
+import { unwrap } from '../../../collection/decoded.js';
 import type { CallOptions } from '../../../connection/options.js';
 import { op, when } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { commitOnce } from '../../shared/commits.js';
 import { utf8 } from '../../shared/reader.js';
-import type { Definition } from '../definition.js';
+import { codecOf, type Definition } from '../definition.js';
 import { itemsOf, type StoredValue, type StoredWork } from '../stored/items.js';
 import { encodeSend } from '../stored/sends.js';
 import { parsedOf } from './check.js';
-import type { Forms } from './forms.js';
-import { aliasesOf, routeOf } from './routes.js';
+import { formsOf } from './forms.js';
+import { routeOf, updated } from './routes.js';
+import { type Published, type RunningWorker, readWorkers, writtenBy } from './running.js';
 
 /** A request takes no more keys beyond this size. The default limit of a request is 1.5 MiB. */
 const REQUEST_BYTES_MAX = 256 * 1024;
+const VALUE_BYTES_MAX = 1.4 * 2 ** 20;
 
-const isOlder = (forms: Forms, stored: unknown): boolean =>
-  (forms.usableOf(stored)?.version ?? forms.version) < forms.version;
+class Converter {
+  readonly #definition: Definition;
+  /** Whether no later version is in use, so that its forms are left over from a rollback. */
+  readonly #isLatest: (one: Pick<Published, 'labels' | 'forms'>) => boolean;
 
-function convertedValue(definition: Definition, item: StoredValue): Uint8Array | undefined {
-  const forms = definition.forms.get(item.collection);
-  if (forms === undefined || forms.version === 1) return undefined;
-  const stored = parsedOf(item);
-  if (stored === undefined || !isOlder(forms, stored)) return undefined;
-  return Buffer.from(forms.sealText(forms.openText(utf8(item.kv.value))));
+  constructor(definition: Definition, workers: readonly RunningWorker[]) {
+    this.#definition = definition;
+    this.#isLatest = (one) => workers.every((worker) => (writtenBy(worker, one)?.[1] ?? 1) <= one.forms.version);
+  }
+
+  #hasLeftOver(one: Pick<Published, 'labels' | 'forms'>, stored: unknown): boolean {
+    const { forms } = one;
+    const hasLater = formsOf(stored).some(({ version }) => version > forms.version);
+    return hasLater && forms.usableOf(stored) !== undefined && this.#isLatest(one);
+  }
+
+  /** Resolves to undefined if the key stays as it is, and rejects if its conversion fails. */
+  async convert(item: StoredValue | StoredWork): Promise<Uint8Array | undefined> {
+    const value = item.kind === 'value' ? await this.#ofValue(item) : this.#ofWork(item);
+    if (value !== undefined && value.length > VALUE_BYTES_MAX) throw new RangeError('its forms would exceed 1.4 MiB');
+    return value;
+  }
+
+  async #ofValue(item: StoredValue): Promise<Uint8Array | undefined> {
+    const { keys, place, collection, id, kv } = item;
+    const forms = this.#definition[place].has(collection) ? this.#definition.forms.get(collection) : undefined;
+    const stored = forms && parsedOf(item);
+    if (forms === undefined || stored === undefined) return undefined;
+    if (!forms.isOlder(stored) && !this.#hasLeftOver({ labels: [collection], forms }, stored)) return undefined;
+    const json = forms.openText(utf8(kv.value));
+    // Without `down`, the result replaces the only copy.
+    unwrap(await codecOf(this.#definition, keys, place, collection).validate(id, json));
+    return Buffer.from(forms.sealText(json));
+  }
+
+  /** A send that waits for its first attempt would lose its place. It runs soon anyway. */
+  #ofWork({ state, method, record }: StoredWork): Uint8Array | undefined {
+    const { routes } = this.#definition;
+    const route = state === 'queued' || record.malformed !== undefined ? undefined : routeOf(routes, method, record);
+    if (route === undefined) return undefined;
+    const { names, forms } = route;
+    const next = updated(routes, method, record) ?? record;
+    if (this.#hasLeftOver({ labels: names.map((name) => `${name}()`), forms }, next.input))
+      return encodeSend({ ...next, input: forms.seal(forms.open(next.input)) });
+    return next === record ? undefined : encodeSend(next);
+  }
 }
 
-/** A send that waits for its first attempt would lose its place. It runs soon anyway. */
-function convertedWork({ routes }: Definition, { state, method, record }: StoredWork): Uint8Array | undefined {
-  const route = state === 'queued' || record.malformed !== undefined ? undefined : routeOf(routes, method, record);
-  if (route === undefined) return undefined;
-  const { name, names, forms } = route;
-  const [hasName, isOld] = [[method, ...aliasesOf(record)].includes(name), isOlder(forms, record.input)];
-  if (hasName && !isOld) return undefined;
-  const aliases = hasName ? record.aliases : names.filter((one) => one !== method);
-  return encodeSend({ ...record, aliases, input: isOld ? forms.seal(forms.open(record.input)) : record.input });
-}
-
-/** Whoever has changed the key meanwhile has written the newer value. */
+/** A key that has changed meanwhile stays as it is. */
 const rewrite = ({ key, modRevision, lease }: KeyValue, value: Uint8Array): RequestOpInit => ({
   requestTxn: {
     compare: [when.modRevision(key, '=', modRevision)],
@@ -52,6 +83,8 @@ const rewrite = ({ key, modRevision, lease }: KeyValue, value: Uint8Array): Requ
 /** See `Service.convertAll`. */
 export async function convertAll(access: GroupAccess, definition: Definition, options: CallOptions): Promise<number> {
   let [count, bytes, lane] = [0, 0, ''];
+  const converter = new Converter(definition, await readWorkers(access, options));
+  const left = { count: 0, key: '', reason: '' };
   const rewrites: RequestOpInit[] = [];
   const commit = async (): Promise<void> => {
     if (rewrites.length === 0) return;
@@ -61,7 +94,10 @@ export async function convertAll(access: GroupAccess, definition: Definition, op
   };
   try {
     for await (const item of itemsOf(access, { hasValues: true }, options)) {
-      const value = item.kind === 'value' ? convertedValue(definition, item) : convertedWork(definition, item);
+      const value = await converter.convert(item).catch((error: unknown) => {
+        if (left.count++ === 0) Object.assign(left, { key: utf8(item.kv.key), reason: messageOf(error) });
+        return undefined;
+      });
       if (value === undefined) continue;
       const size = 2 * item.kv.key.length + value.length;
       // A request within one lane needs only one partition.
@@ -74,5 +110,6 @@ export async function convertAll(access: GroupAccess, definition: Definition, op
   } catch (error) {
     throw count === 0 ? error : afterEffect(error, `${count} keys were converted`);
   }
+  if (left.count > 0) throw serviceErrors.notConverted(count, left.count, left.key, left.reason);
   return count;
 }

@@ -69,6 +69,16 @@ export class Forms implements StoredForm {
     return formsOf(stored).findLast(({ version }) => version >= this.oldestRead && version <= this.version);
   }
 
+  /** Whether `open` needs `up`. */
+  isOlder(stored: unknown): boolean {
+    return (this.usableOf(stored)?.version ?? this.version) < this.version;
+  }
+
+  /** The source text of the conversion to the newest version, if it still has one. */
+  get source(): string | undefined {
+    return this.#steps.get(this.version)?.up?.toString();
+  }
+
   /** Says why `stored` has no usable form. */
   mismatchOf(stored: unknown): string {
     const { version } = formsOf(stored).at(-1) as Form;

@@ -17,6 +17,8 @@ export interface Described {
   readonly name: string;
   readonly oldest: number;
   readonly newest: number;
+  /** A digest of `up` to the newest version. */
+  readonly up?: string | undefined;
 }
 
 interface DescribedCollection extends Described {
@@ -34,6 +36,8 @@ export interface Description {
 export interface Manifest extends Description {
   /** The `shapeOf` each definition that was served, the latest first. */
   readonly shapes: readonly string[];
+  /** What earlier definitions have had beyond it: collections that it lacks, and later versions. Their keys may still exist. */
+  readonly left?: Description;
 }
 
 /** The names of which a definition may not understand every stored request or value. */
@@ -42,7 +46,18 @@ export interface Scope {
   readonly collections: ReadonlySet<string>;
 }
 
-const digestOf = (value: unknown): string => hash('sha256', JSON.stringify(value), 'base64url').slice(0, 16);
+export interface Doubts {
+  readonly lost: Scope;
+  /** The names whose newest version had another meaning in a definition that was rolled back. */
+  readonly reused: Scope;
+}
+
+/** A schema may generate its defaults anew each time that it describes itself. */
+const withoutDefaults = (name: string, value: unknown): unknown =>
+  name === 'default' || name === '_prefault' ? undefined : value;
+
+const digestOf = (value: unknown): string =>
+  hash('sha256', JSON.stringify(value, withoutDefaults), 'base64url').slice(0, 16);
 
 const byName = (a: Described, b: Described): number => (a.name < b.name ? -1 : 1);
 
@@ -50,6 +65,7 @@ const described = (name: string, forms: Forms): Described => ({
   name,
   oldest: forms.oldestRead,
   newest: forms.version,
+  up: forms.source && digestOf(forms.source),
 });
 
 /** For a schema that cannot describe itself in JSON Schema, any change of a method counts. */
@@ -78,7 +94,17 @@ function describe(definition: Definition): Description {
 }
 
 const shapeOf = ({ methods, collections }: Description): string =>
-  digestOf([methods, collections.map(({ schema: _schema, ...shape }) => shape)]);
+  digestOf(
+    [...methods, ...collections].map(({ name, oldest, newest, place }: Described & { place?: Place }) => [
+      name,
+      oldest,
+      newest,
+      place,
+    ]),
+  );
+
+const named = <T extends Described>(all: readonly T[] = [], { name }: Described): T | undefined =>
+  all.find((one) => one.name === name);
 
 /** Resolves to undefined if no worker has described the service. */
 export async function readManifest(
@@ -93,30 +119,61 @@ export async function readManifest(
 
 /** The manifest after `definition` has followed `previous`. */
 export function manifestOf(definition: Definition, previous: Manifest | undefined): Manifest {
-  const description = describe(definition);
-  const shapes = new Set([shapeOf(description), ...(previous?.shapes ?? [])]);
-  return { ...description, shapes: [...shapes].slice(0, EARLIER_MAX) };
+  const own = describe(definition);
+  const shapes = new Set([shapeOf(own), ...(previous?.shapes ?? [])]);
+  const beyond = <T extends Described>(
+    kept: readonly T[],
+    lackedAt: number,
+    ...earlier: (readonly T[] | undefined)[]
+  ): T[] => {
+    const later = earlier
+      .flatMap((some = []) => some)
+      .filter((one) => one.newest > (named(kept, one)?.newest ?? lackedAt));
+    return [...new Map(later.map((one) => [one.name, one])).values()];
+  };
+  const left = {
+    methods: beyond(own.methods, 1, previous?.left?.methods, previous?.methods),
+    collections: beyond(own.collections, 0, previous?.left?.collections, previous?.collections),
+  };
+  return { ...own, shapes: [...shapes].slice(0, EARLIER_MAX), left };
 }
+
+/** Whether the definition has the names and versions of one that was served before the latest. */
+export const isEarlier = (previous: Manifest | undefined, definition: Definition): boolean =>
+  (previous?.shapes.indexOf(shapeOf(describe(definition))) ?? -1) > 0;
 
 const covers = (own: Described | undefined, other: Described): boolean =>
   own !== undefined && own.oldest <= other.oldest && own.newest >= other.newest;
 
-/** What `previous` understood and `definition` may not. A rollback hides no collection that only a later version has had. */
-export function lostSince(previous: Manifest | undefined, definition: Definition): Scope {
+const differs = (kept: DescribedCollection, other: DescribedCollection): boolean =>
+  !covers(kept, other) || kept.place !== other.place || (kept.schema ?? other.schema) !== other.schema;
+
+const namesOf = (all: readonly Described[] = []): Set<string> => new Set(all.map(({ name }) => name));
+
+/** What earlier definitions have understood, and this one may not. A rollback hides no collection that only a later version has had. */
+export function doubtsOf(previous: Manifest | undefined, definition: Definition): Doubts {
   const own = describe(definition);
-  const isRollback = previous?.shapes.includes(shapeOf(own)) === true;
-  const isLostMethod = (other: Described): boolean =>
-    !covers(
-      own.methods.find(({ name }) => name === other.name),
-      other,
+  const isRollback = isEarlier(previous, definition);
+  const lostCollections = (previous?.collections ?? []).filter((other) => {
+    const kept = named(own.collections, other);
+    return kept === undefined ? !isRollback && !definition.dropped.has(other.name) : differs(kept, other);
+  });
+  const returned = (previous?.left?.collections ?? []).filter((other) => {
+    const kept = named(own.collections, other);
+    return kept !== undefined && named(previous?.collections, other) === undefined && differs(kept, other);
+  });
+  const reusedIn = (kind: keyof Description): Set<string> =>
+    namesOf(
+      own[kind].filter((one) => {
+        const other = named<Described>(previous?.left?.[kind], one);
+        return one.newest > 1 && other?.newest === one.newest && other.up !== one.up;
+      }),
     );
-  const isLostCollection = (other: DescribedCollection): boolean => {
-    const kept = own.collections.find(({ name }) => name === other.name);
-    if (kept === undefined) return !isRollback && !definition.dropped.has(other.name);
-    return !covers(kept, other) || kept.place !== other.place || (kept.schema ?? other.schema) !== other.schema;
-  };
   return {
-    methods: new Set(previous?.methods.filter(isLostMethod).map(({ name }) => name)),
-    collections: new Set(previous?.collections.filter(isLostCollection).map(({ name }) => name)),
+    lost: {
+      methods: namesOf(previous?.methods.filter((other) => !covers(named(own.methods, other), other))),
+      collections: namesOf([...lostCollections, ...returned]),
+    },
+    reused: { methods: reusedIn('methods'), collections: reusedIn('collections') },
   };
 }

@@ -48,6 +48,21 @@ export function routeOf(
   return routes.get(alias ?? method);
 }
 
+/** Gives a stored request the present name and shape of its method. Returns undefined if it has those, and throws if a conversion does. */
+export function updated<T extends Omit<Addressed, 'method'>>(
+  routes: Routes['routes'],
+  method: string,
+  request: T,
+): T | undefined {
+  const route = routeOf(routes, method, request);
+  if (route === undefined) return undefined;
+  const { name, names, forms } = route;
+  const [hasName, isOlder] = [[method, ...aliasesOf(request)].includes(name), forms.isOlder(request.input)];
+  if (hasName && !isOlder) return undefined;
+  const aliases = hasName ? request.aliases : names.filter((one) => one !== method);
+  return { ...request, aliases, input: isOlder ? forms.seal(forms.open(request.input)) : request.input };
+}
+
 export interface Routes {
   /** By their present names. */
   readonly methods: ReadonlyMap<string, Route>;

@@ -57,7 +57,7 @@ export async function readWorkers({ kv, layout }: GroupAccess, options: CallOpti
 /** The versions that a worker writes. It is undefined if the worker has none of the labels. */
 export function writtenBy(
   { service }: RunningWorker,
-  { labels }: Published,
+  { labels }: Pick<Published, 'labels'>,
 ): [oldest: number, newest: number] | undefined {
   const label = labels.findLast((one) => service.includes(one));
   if (label === undefined) return undefined;

@@ -14,7 +14,7 @@ import { address, type Route } from '../deploy/routes.js';
 import { type CellKeys, keysOf } from '../stored/keys.js';
 import { decodeSend, encodeNewSend, type TimedWrite } from '../stored/sends.js';
 import { stampOf } from '../stored/stamps.js';
-import { firstTickOf, type TimerTime } from '../stored/timer-times.js';
+import { type FirstTick, firstTickOf, isRhythmOf, nextTickMs, type TimerTime } from '../stored/timer-times.js';
 import { assume } from './cached-reads.js';
 import type { Run, RunningCell } from './run.js';
 
@@ -114,7 +114,7 @@ export class Outgoing {
     const isNew = !this.#exists(key);
     if (isNew && schedule.timerCount + this.#run.addedTimers >= TIMERS_MAX)
       throw serviceErrors.tooManyTimers(memory.keys.cell, TIMERS_MAX);
-    const { dueMs, repeat } = firstTickOf(when, this.#run.now);
+    const { dueMs, repeat } = this.#firstTickOf(key, when);
     const { method: name, aliases, input: stored } = address(this.#routeOf(method), input);
     const [link, order] = [this.#run.trace['traceparent'], lane.serving.nextOrder()];
     const value = encodeNewSend({ method: name, aliases, input: stored, dueMs, order, repeat, link });
@@ -122,6 +122,22 @@ export class Outgoing {
     this.#attempt.write(key, write);
     this.#run.addedTimers += Number(isNew);
     this.#deleteDeadLetter(timer, isNew);
+  }
+
+  /** A timer that is set to its own rhythm again keeps its next tick, which would otherwise be lost, repeated or postponed for ever. */
+  #firstTickOf(key: string, when: TimerTime): FirstTick {
+    const { now } = this.#run;
+    const first = firstTickOf(when, now);
+    const stored = first.repeat && assume(this.#attempt, key, this.#cell.schedule.get(key));
+    const { repeat, dueMs = now } = stored === undefined ? {} : decodeSend('timer', stored);
+    if (repeat === undefined || !isRhythmOf(when, repeat)) return first;
+    return { repeat, dueMs: (this.#isRunning(key) ? nextTickMs(repeat, now) : dueMs) ?? first.dueMs };
+  }
+
+  /** Whether this run is that of the timer, which it has neither set nor cancelled. */
+  #isRunning(key: string): boolean {
+    const { source } = this.#run.call;
+    return source.kind === 'timer' && source.name === key && !this.#attempt.writes.latest.has(key);
   }
 
   #cancelTimer(timer: string): void {
@@ -142,10 +158,7 @@ export class Outgoing {
 
   #hasTimer(timer: string): boolean {
     const key = this.#keyOf(timer);
-    const { source } = this.#run.call;
-    const isRunning = source.kind === 'timer' && source.name === key;
-    if (isRunning && !this.#attempt.writes.latest.has(key))
-      return decodeSend('timer', source.entry.json).repeat !== undefined;
+    if (this.#isRunning(key)) return decodeSend('timer', this.#run.call.json).repeat !== undefined;
     return assume(this.#attempt, key, this.#cell.schedule.get(key)) !== undefined;
   }
 }

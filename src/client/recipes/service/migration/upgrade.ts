@@ -5,4 +5,5 @@ export { isCopy, readOriginal, WITHDRAWN } from './copied-calls.js';
 export { finishUpgrade } from './finish.js';
 export { UpgradeGate } from './gate.js';
 export { gatedAccess } from './gated-collections.js';
+export { hasOldKeys } from './old-keys.js';
 export { prepareGroup } from './prepare.js';

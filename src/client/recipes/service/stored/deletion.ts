@@ -21,18 +21,17 @@ export const isDeletedWith = (keys: CellKeys, name: string): boolean =>
 
 /**
  * `wake` is the value of that key as it was last seen. If it has changed, its wake-up comes in vain. No comparison of a range sees
- * deleted keys, so the deletion puts the key `keys.state`, which such commits compare too. It expires with `lease`.
+ * deleted keys, so the deletion puts the key `keys.state`, which such commits compare too. It expires with `lease`, and is left out without one.
  */
-export function deletionOf(keys: CellKeys, wake: Uint8Array | undefined, lease: bigint): RequestOpInit {
+export function deletionOf(keys: CellKeys, wake: Uint8Array | undefined, lease: bigint | undefined): RequestOpInit[] {
   const wakeUps = wake === undefined ? [] : [op.delete(keys.due(Number(utf8(wake)) || 0))];
-  const success = [
+  return [
     { requestDeleteRange: { key: Buffer.from(`${keys.state}\0`), rangeEnd: prefixEnd(keys.state) } },
     ...foldersOf(keys).map((prefix) => op.deletePrefix(prefix)),
     op.delete(keys.wake),
     ...wakeUps,
-    op.put(keys.state, '', { lease }),
+    ...(lease === undefined ? [] : [op.put(keys.state, '', { lease })]),
   ];
-  return { requestTxn: { success } };
 }
 
 /** It fails if the cell has been deleted after `revision`. */

@@ -106,14 +106,14 @@ export async function* itemsOf(
   }
 }
 
-/** These keys may outlast all that a cell has, but not for long. */
-const PASSING: ReadonlySet<string> = new Set(['attempts', 'state/', 'wake']);
+/** These keys may outlast all that a cell has. */
+const BOOKKEEPING = /^(attempts|wake|state\/([^/]+\/)?)$/;
 
 /** It reads only keys, and skips the rest of the cell with which a page ends. */
 async function addCells(
   { kv }: GroupAccess,
   prefix: string,
-  mayPass: boolean,
+  hasBookkeeping: boolean,
   cells: Set<string>,
   options: CallOptions,
 ) {
@@ -121,7 +121,7 @@ async function addCells(
   for (let from: Uint8Array | undefined = key; from !== undefined;) {
     const { kvs, more } = await kv.range(from, rangeEnd, { ...options, keysOnly: true, limit: PAGE_KEYS_DEFAULT });
     const found: [string, string][] = kvs.map((one) => splitName(textAfter(prefix, one.key)));
-    for (const [cell, path] of found) if (!mayPass || !PASSING.has(path)) cells.add(cell);
+    for (const [cell, path] of found) if (!hasBookkeeping || !BOOKKEEPING.test(path)) cells.add(cell);
     const [lastKey, [last = ''] = []] = [kvs.at(-1)?.key, found.at(-1)];
     if (!more || lastKey === undefined) return;
     const next: Buffer = Buffer.concat([lastKey, Buffer.of(0)]);

@@ -38,10 +38,15 @@ const period: Kind = {
   accepts: (ms) => delay.accepts(ms) && (ms as number) >= 1,
 };
 
-const afterInCalendar = (cron: string, timeZone: string, afterMs: number): number | undefined =>
-  new Cron(cron, { timezone: timeZone }).nextRun(new Date(afterMs))?.getTime();
+/** With `no-wildcard`, a time in a list, such as `30 2,14 * * *`, runs once on the days on which the clocks change. */
+function afterInCalendar(cron: string, timeZone: string, afterMs: number): number | undefined {
+  // The library would take the text for a date.
+  if (cron.includes(':')) throw new TypeError('a pattern has no ":"');
+  const calendar = new Cron(cron, { timezone: timeZone, mode: '5-or-6-parts', fixedTimeRule: 'no-wildcard' });
+  return calendar.nextRun(new Date(afterMs))?.getTime();
+}
 
-/** The first tick after `afterMs`. It is undefined if there is none, or if the stored rule is malformed. */
+/** The first tick after `afterMs`. It is undefined if there is none, as for a malformed rule or an unknown zone. */
 export function nextTickMs(repeat: TimerRepeat | undefined, afterMs: number): number | undefined {
   if (!record.accepts(repeat) || repeat === undefined) return undefined;
   if ('everyMs' in repeat) {
@@ -55,6 +60,15 @@ export function nextTickMs(repeat: TimerRepeat | undefined, afterMs: number): nu
   } catch {
     return undefined;
   }
+}
+
+/** Whether `when`, which must be valid, asks for the rhythm that a timer has already. */
+export function isRhythmOf(when: TimerTime, repeat: TimerRepeat | undefined): boolean {
+  if (typeof when !== 'object' || repeat === undefined || !record.accepts(repeat)) return false;
+  if ('cron' in when)
+    return 'cron' in repeat && repeat.cron === when.cron && repeat.timeZone === (when.timeZone ?? 'UTC');
+  if (!('everyMs' in when && 'everyMs' in repeat) || when.everyMs !== repeat.everyMs) return false;
+  return when.at === undefined || Number(when.at) === repeat.fromMs;
 }
 
 export interface FirstTick {
