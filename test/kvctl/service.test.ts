@@ -100,7 +100,7 @@ test.each([
   ['retry app/bnak --all-cells', 1, 'there is no ownership group'],
   ['waiting app/bank .lane-07', 128, '.lane-07 is a lane, not a cell'],
   ['dead app/bank .lane-07', 128, '.lane-07 is a lane, not a cell'],
-  ['sends app/bank', 128, 'the cell is missing'],
+  ['state app/bank', 128, 'the cell is missing'],
   ['discard app/bank --all', 128, 'the cell is missing'],
   ['discard app/bank north', 128, 'give IDs or --all after the cell'],
   ['discard app/bank north timers/t --all', 128, 'but not both'],

@@ -56,8 +56,9 @@ it('repeats a timer in its rhythm, runs missed ticks once, and goes on after fai
     expect(await collect(meters.sends('m'))).toMatchObject([{ state: 'retrying', repeat: { everyMs: 5_000 } }]);
     faults.isBroken = false;
     await sleep(10_000);
+    // The tick of second 135 has failed, and a retry has made up for it.
     const seconds = (await meters.at('m').reads()).map((ms) => Math.floor((ms - startMs) / 1_000));
-    expect(seconds).toEqual([5, 10, 32, 35, 140, 145]);
+    expect(seconds).toEqual([5, 10, 32, 35, 137, 140, 145]);
     expect(await collect(meters.sends('m'))).toMatchObject([{ state: 'pending', failures: 0, error: undefined }]);
   }));
 

@@ -111,14 +111,14 @@ export type Queries<State extends Schemas, Stored extends Schemas> = Readonly<
   Record<string, (context: QueryContext<State, Stored>, input: never) => unknown>
 >;
 
-type OneOrMore<T> = T | readonly T[];
-
 /** How a service differs from its earlier versions. Several changes of one name are listed with the oldest first. */
 export interface ServiceChanges<Collections extends Schemas = Schemas, M = unknown> {
   /** By the present name of each method that was renamed, or whose input has a new shape. */
-  readonly methods?: { readonly [Name in keyof M]?: OneOrMore<MethodChange<MethodInput<M[Name]>[0]>> };
+  readonly methods?: { readonly [Name in keyof M]?: MethodChange<MethodInput<M[Name]>[0]> | readonly MethodChange[] };
   /** By the name of each collection whose values have a new shape. */
-  readonly collections?: { readonly [Name in keyof Collections]?: OneOrMore<Change<Input<Collections[Name]>>> };
+  readonly collections?: {
+    readonly [Name in keyof Collections]?: Change<Input<Collections[Name]>> | readonly Change[];
+  };
   /** The collections that the service no longer uses. Their values stay until their cells are deleted. */
   readonly dropped?: readonly string[];
 }

@@ -10,7 +10,7 @@ export interface Change<T = unknown> {
   /** Converts the previous shape to the new one. */
   readonly up?: (former: never) => T;
   /** Converts the new shape back. Both shapes are then stored, so that the previous version can run beside this one, or after it. */
-  readonly down?: (value: T) => unknown;
+  down?(value: T): unknown;
 }
 
 export interface MethodChange<T = unknown> extends Change<T> {
