@@ -57,14 +57,19 @@ export const serviceErrors = {
       Code.failedPrecondition,
       `the group already has another service, with ${serviceNames.join(', ')}, on the worker ${quoted(worker)}: use another group, or keep one of those names if this is its next version`,
     ),
-  harmfulDeploy: (obstacles: readonly string[]): RpcError =>
-    new RpcError(Code.failedPrecondition, `this definition of the service cannot be served: ${obstacles.join('; ')}`),
+  harmfulDeploy: (obstacles: string): RpcError =>
+    new RpcError(Code.failedPrecondition, `this definition of the service cannot be served: ${obstacles}`),
   invalidRepeat: (rule: unknown): RpcError =>
     new RpcError(Code.failedPrecondition, `this worker finds no further tick for the timer's rule ${quoted(rule)}`),
   notConverted: (converted: number, failed: number, key: string, reason: string): RpcError =>
     new RpcError(
       Code.failedPrecondition,
       `${converted} keys were converted, and ${failed} were left as they are, such as ${quoted(key)}: ${reason}`,
+    ),
+  deployedMeanwhile: (): RpcError =>
+    new RpcError(
+      Code.aborted,
+      'another definition of the service has been served since the conversion began: run it again',
     ),
   upgradeUnfinished: (group: string): RpcError =>
     new RpcError(

@@ -164,9 +164,12 @@ it('refuses a version that returns with another meaning, until its abandoned sha
     const inUnits = (perKm: number, up: (km: number) => number) =>
       group.service({ ...base, changes: { collections: { lengths: { version: 2, up, down: (n) => n / perKm } } } });
     const [km, metres, cm] = [group.service(base), inUnits(1e3, (n) => n * 1e3), inUnits(1e5, (n) => n * 1e5)];
-    for (const one of [km, metres, km, metres]) await (await one.serve()).close();
-    await metres.collections('a').lengths.put('1', 2_000);
     await using _ = await km.serve();
+    for (const one of [metres, km, metres]) await (await one.serve()).close();
+    await metres.collections('a').lengths.put('1', 2_000);
+    // Version 2 is still the latest, although none of its workers runs.
+    expect(await km.convertAll()).toBe(0);
+    await km.serve();
     await expect(cm.serve()).rejects.toMatchObject(refusal('of a definition that was rolled back'));
     expect(await km.convertAll()).toBe(1);
     await cm.serve();

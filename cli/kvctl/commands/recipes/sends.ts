@@ -117,15 +117,18 @@ const onWaiting = (done: string, action: 'runNow' | 'cancel'): Run =>
         { done, expected: 'a send or a timer', apply },
       );
     }
-    let count = 0;
+    const changed = new Set<string>();
     for await (const one of cell === undefined
       ? itemsOf(access, { hasValues: false }, {})
       : new CellSends(access, cell, {}).work()) {
       if (one.kind === 'value' || (method !== '' && ![one.method, ...aliasesOf(one.record)].includes(toUtf8(method))))
         continue;
-      count += Number(await new CellSends(access, one.keys.cell, {})[action](one.id, one));
+      // What runs and fails for good is listed again, as a dead letter.
+      const path = `${one.keys.cell}/${one.id}`;
+      if (!changed.has(path) && (await new CellSends(access, one.keys.cell, {})[action](one.id, one)))
+        changed.add(path);
     }
-    await printCount(context, count, done);
+    await printCount(context, changed.size, done);
   });
 
 export const run = onWaiting('due', 'runNow');

@@ -67,7 +67,7 @@ async function versionOf({ context, client, name }: Target, method: string): Pro
   const { inputVersion } = context.options<{ inputVersion: number }>();
   if (inputVersion > 0) return inputVersion;
   const manifest = await readManifest({ kv: client.kv, layout: new Layout(name) }, {});
-  const { oldest = 1, newest = 1 } = manifest?.methods.find((one) => one.name === method) ?? {};
+  const { oldest = 1, newest = 1 } = manifest.served[0]?.methods.find((one) => one.name === method) ?? {};
   if (oldest < newest) refuse(`the method reads versions ${oldest} to ${newest} of its input; give --input-version`);
   return newest;
 }

@@ -12,7 +12,7 @@ import type { RunningCell } from '../method/run.js';
 import { afterFailure } from '../stored/failures.js';
 import { areOfOneInput, carriedHash, isOfOtherInput } from '../stored/input-hash.js';
 import { encodeError, isCrashError, isFailure, withFields } from '../stored/results.js';
-import { decodeSend, encodeSend, type SendKind, type SendRecord } from '../stored/sends.js';
+import { decodeSend, encodeNewSend, encodeSend, type SendKind, type SendRecord } from '../stored/sends.js';
 import { stampOf } from '../stored/stamps.js';
 import { nextTickMs } from '../stored/timer-times.js';
 import { aliasResultsOf } from './conflicts.js';
@@ -134,7 +134,7 @@ export class Receipt {
     if (dueMs === undefined) return undefined;
     const { routes } = this.#cell.lane.serving;
     try {
-      return encodeSend({ ...(updated(routes, this.#call.method, record) ?? record), dueMs });
+      return encodeNewSend({ ...(updated(routes, this.#call.method, record) ?? record), dueMs });
     } catch {
       // The timer must go on. `convertAll` reports why its conversion fails.
       return encodeSend({ ...record, dueMs });

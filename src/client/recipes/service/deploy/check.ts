@@ -3,16 +3,16 @@
 import { SpaceReserve } from '../../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../../errors/service.js';
 import type { CallOptions } from '../../../connection/options.js';
-import { op } from '../../../kv/txn.js';
+import { op, when } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { commitRepeatable } from '../../shared/commits.js';
 import { utf8 } from '../../shared/reader.js';
 import { codecOf, type Definition } from '../definition.js';
 import { itemsOf, type StoredValue, type StoredWork } from '../stored/items.js';
-import { type Forms, formsOf } from './forms.js';
-import { type Doubts, doubtsOf, isEarlier, type Manifest, manifestOf, readManifest } from './manifest.js';
+import type { Forms } from './forms.js';
+import { type Doubts, describe, doubtsOf, encodeWith, type Manifest, readManifest } from './manifest.js';
 import { aliasesOf, routeOf } from './routes.js';
-import { namesOf, publishedOf, type RunningWorker, readFormerUses, readWorkers, writtenBy } from './running.js';
+import { labelOf, publishedOf, type RunningWorker, readFormerUses, readWorkers, writtenBy } from './running.js';
 
 const quoted = JSON.stringify;
 
@@ -130,11 +130,9 @@ class Survey {
   #addForm(subject: Subject, forms: Forms, stored: unknown, isLost: boolean, example: string): boolean {
     const usable = forms.usableOf(stored);
     const what = `${subject.kind === 'method' ? 'a waiting input' : 'a value'} of ${quoted(subject.name)}`;
-    if (
-      this.#reused[`${subject.kind}s`].has(subject.name) &&
-      formsOf(stored).some(({ version }) => version === forms.version)
-    ) {
-      const problem = `${what} has version ${forms.version} of a definition that was rolled back, with another "up": run convertAll() of the running definition, which removes that version`;
+    const reused = this.#reused[`${subject.kind}s`].get(subject.name);
+    if (usable !== undefined && reused?.includes(usable.version) === true) {
+      const problem = `${what} has version ${usable.version} of a definition that was rolled back, with another "up": run convertAll() of the running definition, which removes that version`;
       this.obstacles.add(subject, problem, example);
       return false;
     }
@@ -189,12 +187,12 @@ async function survey(
   return { obstacles: found.obstacles.all, needed: found.needed.all };
 }
 
-interface Served {
-  readonly manifest: Manifest | undefined;
+export interface Served {
+  readonly manifest: Manifest;
   readonly workers: readonly RunningWorker[];
 }
 
-async function readServed(access: GroupAccess, options: CallOptions): Promise<Served> {
+export async function readServed(access: GroupAccess, options: CallOptions): Promise<Served> {
   const [manifest, workers] = await Promise.all([readManifest(access, options), readWorkers(access, options)]);
   return { manifest, workers };
 }
@@ -210,17 +208,22 @@ export async function checkDeploy(
 
 /** Rejects with FAILED_PRECONDITION if the definition has obstacles, and otherwise makes it the latest one. */
 export async function admitDefinition(access: GroupAccess, definition: Definition, signal: AbortSignal): Promise<void> {
-  const served = await readServed(access, { signal });
-  const { manifest, workers } = served;
-  // A worker of the previous version may restart during a rollout. It can do no harm that its running peers cannot.
-  const names = new Set(namesOf(definition));
-  const hasPeer = workers.some(({ service }) => names.symmetricDifference(new Set(service)).size === 0);
-  if (hasPeer && isEarlier(manifest, definition)) return;
-  const { obstacles } = await survey(access, definition, served, false, { signal });
-  if (obstacles.length > 0) throw serviceErrors.harmfulDeploy(obstacles.map(({ message }) => message));
-  const next = JSON.stringify(manifestOf(definition, manifest));
-  if (next === JSON.stringify(manifest)) return;
-  // A full store needs its workers most.
-  const request = { success: [op.put(access.layout.definition, next)], reserve: SpaceReserve.FULL_RESERVE };
-  await commitRepeatable(access.connection, request, signal);
+  const own = describe(definition);
+  for (;;) {
+    const served = await readServed(access, { signal });
+    // A worker of the previous version may restart during a rollout. It can do no harm that its running peers cannot.
+    const hasPeer = served.workers.some(({ service }) => service.includes(labelOf(own)));
+    const { obstacles = [] } = hasPeer ? {} : await survey(access, definition, served, false, { signal });
+    if (obstacles.length > 0) throw serviceErrors.harmfulDeploy(obstacles.map(({ message }) => message).join('; '));
+    const { definition: key } = access.layout;
+    const value = encodeWith(served.manifest, own);
+    if (value === undefined) return;
+    // A full store needs its workers most.
+    const request = {
+      compare: [when.modRevision(key, '=', served.manifest.revision)],
+      success: [op.put(key, value)],
+      reserve: SpaceReserve.FULL_RESERVE,
+    };
+    if ((await commitRepeatable(access.connection, request, signal)).succeeded) return;
+  }
 }

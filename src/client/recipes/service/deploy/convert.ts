@@ -15,10 +15,11 @@ import { utf8 } from '../../shared/reader.js';
 import { codecOf, type Definition } from '../definition.js';
 import { itemsOf, type StoredValue, type StoredWork } from '../stored/items.js';
 import { encodeSend } from '../stored/sends.js';
-import { parsedOf } from './check.js';
+import { parsedOf, readServed, type Served } from './check.js';
 import { formsOf } from './forms.js';
+import type { Description } from './manifest.js';
 import { routeOf, updated } from './routes.js';
-import { type Published, type RunningWorker, readWorkers, writtenBy } from './running.js';
+import { type Published, writtenBy } from './running.js';
 
 /** A request takes no more keys beyond this size. The default limit of a request is 1.5 MiB. */
 const REQUEST_BYTES_MAX = 256 * 1024;
@@ -26,18 +27,23 @@ const VALUE_BYTES_MAX = 1.4 * 2 ** 20;
 
 class Converter {
   readonly #definition: Definition;
-  /** Whether no later version is in use, so that its forms are left over from a rollback. */
-  readonly #isLatest: (one: Pick<Published, 'labels' | 'forms'>) => boolean;
+  readonly #served: Served;
 
-  constructor(definition: Definition, workers: readonly RunningWorker[]) {
+  constructor(definition: Definition, served: Served) {
     this.#definition = definition;
-    this.#isLatest = (one) => workers.every((worker) => (writtenBy(worker, one)?.[1] ?? 1) <= one.forms.version);
+    this.#served = served;
   }
 
-  #hasLeftOver(one: Pick<Published, 'labels' | 'forms'>, stored: unknown): boolean {
+  /** Whether `stored` has a form of a later version, which neither a worker nor the latest definition has any more. */
+  #hasLeftOver(one: Pick<Published, 'name' | 'labels' | 'forms'>, kind: keyof Description, stored: unknown): boolean {
     const { forms } = one;
-    const hasLater = formsOf(stored).some(({ version }) => version > forms.version);
-    return hasLater && forms.usableOf(stored) !== undefined && this.#isLatest(one);
+    const { manifest, workers } = this.#served;
+    if (forms.usableOf(stored) === undefined || !formsOf(stored).some(({ version }) => version > forms.version))
+      return false;
+    const latest = manifest.served[0]?.[kind].find(({ name }) => name === one.name);
+    return (
+      latest?.newest === forms.version && workers.every((worker) => (writtenBy(worker, one)?.[1] ?? 1) <= forms.version)
+    );
   }
 
   /** Resolves to undefined if the key stays as it is, and rejects if its conversion fails. */
@@ -52,7 +58,11 @@ class Converter {
     const forms = this.#definition[place].has(collection) ? this.#definition.forms.get(collection) : undefined;
     const stored = forms && parsedOf(item);
     if (forms === undefined || stored === undefined) return undefined;
-    if (!forms.isOlder(stored) && !this.#hasLeftOver({ labels: [collection], forms }, stored)) return undefined;
+    if (
+      !forms.isOlder(stored) &&
+      !this.#hasLeftOver({ name: collection, labels: [collection], forms }, 'collections', stored)
+    )
+      return undefined;
     const json = forms.openText(utf8(kv.value));
     // Without `down`, the result replaces the only copy.
     unwrap(await codecOf(this.#definition, keys, place, collection).validate(id, json));
@@ -66,7 +76,7 @@ class Converter {
     if (route === undefined) return undefined;
     const { names, forms } = route;
     const next = updated(routes, method, record) ?? record;
-    if (this.#hasLeftOver({ labels: names.map((name) => `${name}()`), forms }, next.input))
+    if (this.#hasLeftOver({ name: route.name, labels: names.map((name) => `${name}()`), forms }, 'methods', next.input))
       return encodeSend({ ...next, input: forms.seal(forms.open(next.input)) });
     return next === record ? undefined : encodeSend(next);
   }
@@ -83,12 +93,19 @@ const rewrite = ({ key, modRevision, lease }: KeyValue, value: Uint8Array): Requ
 /** See `Service.convertAll`. */
 export async function convertAll(access: GroupAccess, definition: Definition, options: CallOptions): Promise<number> {
   let [count, bytes, lane] = [0, 0, ''];
-  const converter = new Converter(definition, await readWorkers(access, options));
+  const served = await readServed(access, options);
+  const converter = new Converter(definition, served);
+  const compare = [when.modRevision(access.layout.definition, '=', served.manifest.revision)];
   const left = { count: 0, key: '', reason: '' };
   const rewrites: RequestOpInit[] = [];
   const commit = async (): Promise<void> => {
     if (rewrites.length === 0) return;
-    const { responses } = await commitOnce(access.connection, { success: rewrites.splice(0) }, options);
+    const { succeeded, responses } = await commitOnce(
+      access.connection,
+      { compare, success: rewrites.splice(0) },
+      options,
+    );
+    if (!succeeded) throw serviceErrors.deployedMeanwhile();
     count += responses.filter(({ responseTxn }) => responseTxn?.succeeded === true).length;
     bytes = 0;
   };
@@ -100,7 +117,7 @@ export async function convertAll(access: GroupAccess, definition: Definition, op
       });
       if (value === undefined) continue;
       const size = 2 * item.kv.key.length + value.length;
-      // A request within one lane needs only one partition.
+      // The keys of one lane are in one partition.
       const isFull = rewrites.length === NESTED_PER_TXN_MAX || bytes + size > REQUEST_BYTES_MAX;
       if (isFull || lane !== item.keys.lane.lane) await commit();
       rewrites.push(rewrite(item.kv, value));

@@ -74,9 +74,9 @@ export class Forms implements StoredForm {
     return (this.usableOf(stored)?.version ?? this.version) < this.version;
   }
 
-  /** The source text of the conversion to the newest version, if it still has one. */
-  get source(): string | undefined {
-    return this.#steps.get(this.version)?.up?.toString();
+  /** Each `up`, with the version to which it converts. */
+  get ups(): [version: number, up: unknown][] {
+    return [...this.#steps.values()].flatMap(({ version, up }): [number, unknown][] => (up ? [[version, up]] : []));
   }
 
   /** Says why `stored` has no usable form. */

@@ -1,5 +1,5 @@
-// The description of the latest definition that a worker has begun to serve. The next definition needs to look at the stored keys only
-// where it understands less than that one, so a restart reads none and is never refused for them.
+// The descriptions of the definitions that workers have begun to serve. The next definition needs to look at the stored keys only
+// where it understands less than the latest, so a restart reads none and is never refused for them.
 
 import { hash } from 'node:crypto';
 import { type Schema, typed } from '../../../collection/codec.js';
@@ -9,16 +9,15 @@ import { type Definition, PLACES, type Place } from '../definition.js';
 import { objectOf } from '../stored/results.js';
 import type { Forms } from './forms.js';
 
-/** A definition among so many earlier ones counts as a rollback. */
-const EARLIER_MAX = 16;
+const SERVED_MAX = 16;
 
 /** A name, with the versions that are read under it. */
 export interface Described {
   readonly name: string;
   readonly oldest: number;
   readonly newest: number;
-  /** A digest of `up` to the newest version. */
-  readonly up?: string | undefined;
+  /** A digest of each `up`, by the version to which it converts. */
+  readonly ups: Readonly<Record<number, string>>;
 }
 
 interface DescribedCollection extends Described {
@@ -33,30 +32,27 @@ export interface Description {
   readonly collections: readonly DescribedCollection[];
 }
 
-export interface Manifest extends Description {
-  /** The `shapeOf` each definition that was served, the latest first. */
-  readonly shapes: readonly string[];
-  /** What earlier definitions have had beyond it: collections that it lacks, and later versions. Their keys may still exist. */
-  readonly left?: Description;
+export interface Manifest {
+  /** The latest comes first. It is empty if no worker has described the service. */
+  readonly served: readonly Description[];
+  /** That of its key. */
+  readonly revision: number;
 }
 
-/** The names of which a definition may not understand every stored request or value. */
-export interface Scope {
-  readonly methods: ReadonlySet<string>;
-  readonly collections: ReadonlySet<string>;
-}
+type ByKind<T> = Readonly<Record<keyof Description, T>>;
 
 export interface Doubts {
-  readonly lost: Scope;
-  /** The names whose newest version had another meaning in a definition that was rolled back. */
-  readonly reused: Scope;
+  /** The names of which a definition may not understand every stored request or value. */
+  readonly lost: ByKind<ReadonlySet<string>>;
+  /** The versions of each name that had another meaning in a definition which was rolled back. */
+  readonly reused: ByKind<ReadonlyMap<string, readonly number[]>>;
 }
 
 /** A schema may generate its defaults anew each time that it describes itself. */
 const withoutDefaults = (name: string, value: unknown): unknown =>
   name === 'default' || name === '_prefault' ? undefined : value;
 
-const digestOf = (value: unknown): string =>
+export const digestOf = (value: unknown): string =>
   hash('sha256', JSON.stringify(value, withoutDefaults), 'base64url').slice(0, 16);
 
 const byName = (a: Described, b: Described): number => (a.name < b.name ? -1 : 1);
@@ -65,7 +61,7 @@ const described = (name: string, forms: Forms): Described => ({
   name,
   oldest: forms.oldestRead,
   newest: forms.version,
-  up: forms.source && digestOf(forms.source),
+  ups: Object.fromEntries(forms.ups.map(([version, up]) => [version, digestOf(String(up))])),
 });
 
 /** For a schema that cannot describe itself in JSON Schema, any change of a method counts. */
@@ -80,7 +76,7 @@ function fingerprintOf(schema: Schema, { methodNames }: Definition): string | un
   }
 }
 
-function describe(definition: Definition): Description {
+export function describe(definition: Definition): Description {
   const collectionsIn = (place: Place): DescribedCollection[] =>
     Array.from(definition[place], ([name, schema]) => ({
       ...described(name, definition.forms.get(name) as Forms),
@@ -106,41 +102,24 @@ const shapeOf = ({ methods, collections }: Description): string =>
 const named = <T extends Described>(all: readonly T[] = [], { name }: Described): T | undefined =>
   all.find((one) => one.name === name);
 
-/** Resolves to undefined if no worker has described the service. */
+const isDescription = (one: Partial<Description> | null): boolean =>
+  Array.isArray(one?.methods) && Array.isArray(one?.collections);
+
 export async function readManifest(
   { kv, layout }: Pick<GroupAccess, 'kv' | 'layout'>,
   options: CallOptions,
-): Promise<Manifest | undefined> {
+): Promise<Manifest> {
   const stored = await kv.get(layout.definition, options);
-  const manifest = stored && objectOf<Manifest>(stored.value);
-  const { methods, collections, shapes } = manifest ?? {};
-  return [methods, collections, shapes].every(Array.isArray) ? manifest : undefined;
+  const served = stored && objectOf<Manifest>(stored.value)?.served;
+  return { served: Array.isArray(served) ? served.filter(isDescription) : [], revision: stored?.modRevision ?? 0 };
 }
 
-/** The manifest after `definition` has followed `previous`. */
-export function manifestOf(definition: Definition, previous: Manifest | undefined): Manifest {
-  const own = describe(definition);
-  const shapes = new Set([shapeOf(own), ...(previous?.shapes ?? [])]);
-  const beyond = <T extends Described>(
-    kept: readonly T[],
-    lackedAt: number,
-    ...earlier: (readonly T[] | undefined)[]
-  ): T[] => {
-    const later = earlier
-      .flatMap((some = []) => some)
-      .filter((one) => one.newest > (named(kept, one)?.newest ?? lackedAt));
-    return [...new Map(later.map((one) => [one.name, one])).values()];
-  };
-  const left = {
-    methods: beyond(own.methods, 1, previous?.left?.methods, previous?.methods),
-    collections: beyond(own.collections, 0, previous?.left?.collections, previous?.collections),
-  };
-  return { ...own, shapes: [...shapes].slice(0, EARLIER_MAX), left };
+/** The value of the manifest's key after `own` has been admitted. It is undefined if that is the latest already. */
+export function encodeWith({ served }: Manifest, own: Description): string | undefined {
+  const digest = digestOf(own);
+  if (served[0] !== undefined && digestOf(served[0]) === digest) return undefined;
+  return JSON.stringify({ served: [own, ...served.filter((one) => digestOf(one) !== digest)].slice(0, SERVED_MAX) });
 }
-
-/** Whether the definition has the names and versions of one that was served before the latest. */
-export const isEarlier = (previous: Manifest | undefined, definition: Definition): boolean =>
-  (previous?.shapes.indexOf(shapeOf(describe(definition))) ?? -1) > 0;
 
 const covers = (own: Described | undefined, other: Described): boolean =>
   own !== undefined && own.oldest <= other.oldest && own.newest >= other.newest;
@@ -148,31 +127,42 @@ const covers = (own: Described | undefined, other: Described): boolean =>
 const differs = (kept: DescribedCollection, other: DescribedCollection): boolean =>
   !covers(kept, other) || kept.place !== other.place || (kept.schema ?? other.schema) !== other.schema;
 
-const namesOf = (all: readonly Described[] = []): Set<string> => new Set(all.map(({ name }) => name));
+/** A rollback hides no collection that only a later version has had. One that returns may find the values of any earlier version. */
+function lostCollections({ served }: Manifest, own: Description, dropped: ReadonlySet<string>): Described[] {
+  const [latest, ...earlier] = served;
+  const isRollback = earlier.some((one) => shapeOf(one) === shapeOf(own));
+  const gone = latest?.collections.filter((one) => !named(own.collections, one) && !dropped.has(one.name)) ?? [];
+  const changed = own.collections.filter((kept) => {
+    const [other] = served.flatMap(({ collections }) => named(collections, kept) ?? []);
+    return other !== undefined && differs(kept, other);
+  });
+  return isRollback ? changed : [...gone, ...changed];
+}
 
-/** What earlier definitions have understood, and this one may not. A rollback hides no collection that only a later version has had. */
-export function doubtsOf(previous: Manifest | undefined, definition: Definition): Doubts {
+/** A version that the latest definition has keeps its meaning, even if its `up` is corrected. */
+function reusedVersions(history: readonly (readonly Described[])[], own: Described): number[] {
+  const others = history.flatMap((all) => named(all, own) ?? []);
+  const inUse = named(history[0], own)?.newest ?? 1;
+  return Object.keys(own.ups)
+    .map(Number)
+    .filter((version) => {
+      const abandoned = others.find(({ ups }) => ups[version] !== undefined)?.ups[version];
+      return version > inUse && abandoned !== undefined && abandoned !== own.ups[version];
+    });
+}
+
+export function doubtsOf(manifest: Manifest, definition: Definition): Doubts {
   const own = describe(definition);
-  const isRollback = isEarlier(previous, definition);
-  const lostCollections = (previous?.collections ?? []).filter((other) => {
-    const kept = named(own.collections, other);
-    return kept === undefined ? !isRollback && !definition.dropped.has(other.name) : differs(kept, other);
-  });
-  const returned = (previous?.left?.collections ?? []).filter((other) => {
-    const kept = named(own.collections, other);
-    return kept !== undefined && named(previous?.collections, other) === undefined && differs(kept, other);
-  });
-  const reusedIn = (kind: keyof Description): Set<string> =>
-    namesOf(
-      own[kind].filter((one) => {
-        const other = named<Described>(previous?.left?.[kind], one);
-        return one.newest > 1 && other?.newest === one.newest && other.up !== one.up;
-      }),
-    );
+  const namesOf = (all: readonly Described[] = []): Set<string> => new Set(all.map(({ name }) => name));
+  const reusedIn = (kind: keyof Description): Map<string, number[]> => {
+    const history = manifest.served.map((one) => one[kind]);
+    const all = own[kind].map((one): [string, number[]] => [one.name, reusedVersions(history, one)]);
+    return new Map(all.filter(([, versions]) => versions.length > 0));
+  };
   return {
     lost: {
-      methods: namesOf(previous?.methods.filter((other) => !covers(named(own.methods, other), other))),
-      collections: namesOf([...lostCollections, ...returned]),
+      methods: namesOf(manifest.served[0]?.methods.filter((other) => !covers(named(own.methods, other), other))),
+      collections: namesOf(lostCollections(manifest, own, definition.dropped)),
     },
     reused: { methods: reusedIn('methods'), collections: reusedIn('collections') },
   };

@@ -10,6 +10,7 @@ import type { Definition } from '../definition.js';
 import type { Expiry } from '../stored/expiry.js';
 import { splitName } from '../stored/keys.js';
 import type { Forms } from './forms.js';
+import { type Description, digestOf } from './manifest.js';
 import { aliasesOf, type Route } from './routes.js';
 
 /** A request in a former name or shape counts as recent for this long, and up to 30 seconds more. */
@@ -31,6 +32,9 @@ export const publishedOf = ({ methods, forms }: Definition): Published[] => [
   }),
   ...Array.from(forms, ([name, forms]): Published => ({ kind: 'collection', name, labels: [name], forms })),
 ];
+
+/** It is the same only for workers with equal names, versions and schemas. */
+export const labelOf = (description: Description): string => `/${digestOf(description)}`;
 
 /** What a worker publishes about its service. Two versions of one service have at least one of these names in common. */
 export const namesOf = (definition: Definition): string[] =>

@@ -128,7 +128,7 @@ export class Outgoing {
   #firstTickOf(key: string, when: TimerTime): FirstTick {
     const { now } = this.#run;
     const first = firstTickOf(when, now);
-    const stored = first.repeat && assume(this.#attempt, key, this.#cell.schedule.get(key));
+    const stored = first.repeat && assume(this.#attempt, key, this.#cell.schedule.get(key), false);
     const { repeat, dueMs = now } = stored === undefined ? {} : decodeSend('timer', stored);
     if (repeat === undefined || !isRhythmOf(when, repeat)) return first;
     return { repeat, dueMs: (this.#isRunning(key) ? nextTickMs(repeat, now) : dueMs) ?? first.dueMs };

@@ -14,7 +14,11 @@ const overlap = (some: readonly string[], others: Iterable<string>): boolean => 
  * with all later versions. Workers that start together agree on it once they are registered, so one of their services stays.
  */
 export async function refuseOtherService(access: GroupAccess, names: readonly string[]): Promise<void> {
-  const workers = await readWorkers(access, {});
+  // The entries with a slash have versions and digests.
+  const workers = (await readWorkers(access, {})).map(({ name, service }) => ({
+    name,
+    service: service.filter((one) => !one.includes('/')),
+  }));
   const [oldest] = workers;
   if (oldest === undefined) return;
   const known = new Set(oldest.service);

@@ -14,7 +14,8 @@ import type { FinishedCall } from '../cell/call.js';
 import { SharedCommits } from '../commit/shared-commits.js';
 import type { Definition } from '../definition.js';
 import { admitDefinition } from '../deploy/check.js';
-import { FormerUses, namesOf } from '../deploy/running.js';
+import { describe } from '../deploy/manifest.js';
+import { FormerUses, labelOf, namesOf } from '../deploy/running.js';
 import { PlaceChecks } from '../method/misplaced.js';
 import { adoptCell, prepareGroup } from '../migration/upgrade.js';
 import type { Memory } from '../reads/memory.js';
@@ -138,7 +139,7 @@ export async function serve(group: SharedGroup, definition: Definition, options:
   const run = (resource: OwnedResource): Promise<void> =>
     isLane(resource.id) ? serveLane(serving, lanes, resource) : adoptCell(group, resource);
   const worker = await joinGroup(group, closed, { ...join, name, session }, run, {
-    service: names,
+    service: [...names, labelOf(describe(definition))],
     onJoined: (context, signal) => {
       void serving.reporter.publish(context, signal);
       linkToTestCluster(group, signal);
