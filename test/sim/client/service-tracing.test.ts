@@ -153,3 +153,24 @@ it.each([
     }
   }),
 );
+
+it('begins a new trace for each run of a timer, with a link to the run that has set it', () =>
+  inScene(async ({ cluster, sleep }) => {
+    const service = cluster
+      .client('worker', { tracer })
+      .ownership.group('g')
+      .service({
+        methods: {
+          start({ timers }): void {
+            timers.set('t', { everyMs: 1_000 }, this.tick);
+          },
+          tick: () => {},
+        },
+      });
+    await using _ = await service.serve();
+    await service.at('north').start();
+    await sleep(2_500);
+    const { traceId, spanId } = named('run g/start')[0]?.spanContext() ?? {};
+    expect(pathsOf('run g/tick')).toEqual(['run g/tick', 'run g/tick']);
+    for (const { links } of named('run g/tick')) expect(links).toMatchObject([{ context: { traceId, spanId } }]);
+  }));
