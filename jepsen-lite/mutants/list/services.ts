@@ -205,4 +205,23 @@ export const servicesMutants: readonly Mutant[] = [
       replace: 'unwoken.size < 0',
     },
   ),
+  mutant(
+    'former-shape-not-stored',
+    'The result of `down` is not stored: the previous version cannot read the inputs and values of the next.',
+    { file: `${FOLDER}/deploy/forms.ts`, find: 'forms.unshift({ version, value });', replace: '' },
+  ),
+  mutant(
+    'deletion-not-compared',
+    "A commit that compares a whole collection does not compare the key of its cell's deletion: deleted values come back.",
+    {
+      file: `${FOLDER}/method/state.ts`,
+      find: 'reads.expect(keys.state, () => notDeletedSince(keys, revision));',
+      replace: '',
+    },
+  ),
+  mutant('failed-tick-ends-timer', 'A repeating timer becomes a dead letter when one tick has used up its attempts.', {
+    file: `${FOLDER}/commit/receipt.ts`,
+    find: 'Math.min(tickMs, next.dueMs ?? tickMs)',
+    replace: 'next.dueMs && Math.min(tickMs, next.dueMs)',
+  }),
 ];

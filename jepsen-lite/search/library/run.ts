@@ -17,6 +17,7 @@ import { injectFault } from './faults.js';
 import { ownership, registry } from './groups.js';
 import { changeOf } from './history.js';
 import { caches, reads, watches, writes } from './keys.js';
+import { runLifecycleSeed, type Scenario } from './lifecycle/run.js';
 import { locks, sessions } from './locks.js';
 import { longLived } from './long-lived.js';
 import { outbox } from './outbox.js';
@@ -214,11 +215,20 @@ class Run {
   }
 }
 
+/** By the remainder of the seed divided by 24. */
+const LIFECYCLES: Readonly<Record<number, Scenario>> = {
+  7: 'rollingDeploys',
+  18: 'deletedCells',
+  21: 'repeatingTimers',
+};
+
 /**
- * Of twelve seeds, three run a service, three a plan, one the values of collections, and one a backlog. The others run
+ * Of 24 seeds, five run a service, three its lifecycle, six a plan, two the values of collections, and two a backlog. The others run
  * careless programs.
  */
 export function runSeed(seed: number, trace?: (line: string) => void, plan?: Plan): Promise<SeedResult> {
+  const scenario = LIFECYCLES[seed % 24];
+  if (plan === undefined && scenario !== undefined) return runLifecycleSeed(seed, scenario, trace);
   if (plan === undefined && seed % 4 === 3) return runServiceSeed(seed, trace);
   if (plan === undefined && seed % 12 === 5) return runValuesSeed(seed, trace);
   if (plan === undefined && seed % 12 === 8) return runBacklogSeed(seed, trace);

@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { METHODS } from '../../../jepsen-lite/search/library/careless/methods.js';
 import { runCarelessSeed } from '../../../jepsen-lite/search/library/careless/run.js';
+import { runLifecycleSeed, SCENARIOS, type Scenario } from '../../../jepsen-lite/search/library/lifecycle/run.js';
 import { runSeed, THEMES, type Theme } from '../../../jepsen-lite/search/library/run.js';
 import { runServiceSeed } from '../../../jepsen-lite/search/library/services/run.js';
 import { ALL_SEEDS, seeds } from '../../support/seeds.js';
@@ -43,6 +44,15 @@ it.each(seeds(10))('the calls of a service are linearizable and take effect once
   expect(anomalies).toEqual([]);
   if (ALL_SEEDS) expect(operations).toBeGreaterThan(40);
 });
+
+it.each((Object.keys(SCENARIOS) as Scenario[]).flatMap((scenario) => seeds(2).map((seed) => ({ scenario, seed }))))(
+  'the lifecycle of a service matches the model ($scenario, seed $seed)',
+  async ({ scenario, seed }) => {
+    const { operations, anomalies } = await runLifecycleSeed(seed, scenario);
+    expect(anomalies).toEqual([]);
+    expect(operations).toBeGreaterThan(40);
+  },
+);
 
 it('a lane that begins again after a compaction reports the sends of a commit without a response', async () => {
   expect((await runServiceSeed(767_523_243)).anomalies).toEqual([]);
@@ -89,6 +99,7 @@ it('careless programs call 19 methods in 20 within 60 seeds, and find no anomaly
 it.each([
   { kind: 'careless', seed: 2 },
   { kind: 'service', seed: 3 },
+  { kind: 'lifecycle', seed: 18 },
 ])('a $kind seed repeats exactly', async ({ seed }) => {
   const traces: string[][] = [[], []];
   // The library emits some warnings only once in a process.
