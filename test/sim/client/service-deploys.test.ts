@@ -207,6 +207,28 @@ it('checks a collection that returns, converts what fits, and admits an old work
     await without.serve({ onError: () => {} });
   }));
 
+it('checks a changed schema during a rollout, although running workers have its names', () =>
+  inScene(async ({ client }) => {
+    await using _old = await first(client).serve();
+    await first(client).at('a').offer('p1');
+    await using _next = await second(client).serve();
+    const methods = { offer: () => {}, expire: () => {} };
+    const reshaped = { state: { parcels: Parcel2 }, stored: { counts: typed() }, methods };
+    await expect(client.ownership.group('couriers').service(reshaped).serve()).rejects.toMatchObject(
+      refusal('does not fit the schema'),
+    );
+  }));
+
+it('checks a version again after the rollback of its unfinished rollout', () =>
+  inScene(async ({ client }) => {
+    const [old, next] = [first(client), second(client, 'undeclared')];
+    await using _kept = await old.serve();
+    await (await next.serve()).close();
+    await using _restarted = await old.serve();
+    await old.at('a').offer('p1');
+    await expect(next.serve()).rejects.toMatchObject(refusal('waits for the missing method "expire"'));
+  }));
+
 it('takes the input of a direct call only with its version', () =>
   inScene(async ({ client, sleep }) => {
     const next = second(client);
