@@ -1,6 +1,6 @@
 // The mistakes of a deploy: an older program updates the values of a newer one, and a collection moves to the other place of a cell.
 
-import { InvalidValueError, type Schema, typed } from '../../../../src/client/index.js';
+import { Code, InvalidValueError, RpcError, type Schema, typed } from '../../../../src/client/index.js';
 import type { Scene } from '../scene.js';
 import { fieldOf } from './calls.js';
 import { UNSTABLE, VERSION_FIELDS, VERSIONS } from './schemas.js';
@@ -41,7 +41,7 @@ async function putFromBothVersions(scene: Scene): Promise<void> {
   scene.expect(isWhole, `two versions have left the value ${JSON.stringify(stored)}`);
 }
 
-/** Sells a seat, moves the seats to the other place, and sells it again. */
+/** Sells a seat, moves the seats to the other place, and tries to serve them there and to sell it again. */
 async function sellAcrossMove(scene: Scene): Promise<void> {
   const { observer } = scene;
   for (const place of scene.chance(0.5) ? PLACES : PLACES.toReversed()) {
@@ -55,8 +55,11 @@ async function sellAcrossMove(scene: Scene): Promise<void> {
         },
       },
     });
-    await using _worker = await halls.serve();
-    await Promise.allSettled([halls.at('main').sell()]);
+    await using worker = await halls.serve().catch((error: unknown) => {
+      if (error instanceof RpcError && error.code === Code.failedPrecondition) return undefined;
+      throw error;
+    });
+    if (worker !== undefined) await Promise.allSettled([halls.at('main').sell()]);
   }
   const sales = (await observer.kv.prefix('halls/')).kvs.filter(({ key }) => `${Buffer.from(key)}`.endsWith('/A1'));
   scene.expect(sales.length === 1, `a seat was sold ${sales.length} times across a move of its collection`);
