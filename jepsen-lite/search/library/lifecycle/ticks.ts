@@ -20,7 +20,12 @@ const CALM_MS = 6_500;
 interface Rhythm {
   readonly everyMs: number;
   readonly fromMs: number;
+  /** The program has chosen `fromMs`. */
+  readonly hasStart?: true;
 }
+
+/** A failed tick has no attempts left at once, or after a retry, or its retry would come after the next tick. */
+const RETRIES = [{ attemptsMax: 1 }, { attemptsMax: 2, retryDelayMs: 100 }, { attemptsMax: 2, retryDelayMs: 10_000 }];
 
 const CALENDARS = [
   { when: { cron: '*/2 * * * * *' }, everyMs: 2_000, fromMs: 0 },
@@ -29,6 +34,10 @@ const CALENDARS = [
 
 const tickAfter = ({ everyMs, fromMs }: Rhythm, ms: number): number =>
   Math.ceil(fromMs + Math.max(0, Math.floor((ms - fromMs) / everyMs) + 1) * everyMs);
+
+/** Setting a timer to its own rhythm keeps its next tick. No calendar has the period of another rhythm. */
+const keeps = (next: Rhythm, own: Rhythm): boolean =>
+  next.everyMs === own.everyMs && (next.hasStart === undefined || next.fromMs === own.fromMs);
 
 /** `setting` identifies one use of `timers.set`. */
 type Run = { readonly name: string; readonly now: number } & (
@@ -47,7 +56,7 @@ function drawTime({ scene }: Stage, now: number): [TimerTime, Rhythm] {
     [{ everyMs }, { everyMs, fromMs: now + everyMs }],
     [
       { everyMs, at },
-      { everyMs, fromMs: at },
+      { everyMs, fromMs: at, hasStart: true },
     ],
     [when, rhythm],
   ]);
@@ -56,15 +65,14 @@ function drawTime({ scene }: Stage, now: number): [TimerTime, Rhythm] {
 function programOf(stage: Stage, runs: Runs<Run>): Build {
   const { scene } = stage;
   const failureShare = scene.pick([0.1, 0.3, 0.7]);
-  const retryDelayMs = scene.pick([100, 10_000]);
+  const retries = scene.pick(RETRIES);
   return (process) => {
     const service = process.keys.ownership.group(GROUP).service({
-      attemptsMax: 2,
-      retryDelayMs,
+      ...retries,
       methods: {
         set(context, name: string): void {
           const { timers, now } = context;
-          if (timers.has(name) && scene.chance(0.7)) return;
+          if (timers.has(name) && scene.chance(0.5)) return;
           const [[when, rhythm], setting] = [drawTime(stage, now), scene.nextId()];
           timers.set(name, when, this.tick, { name, setting });
           runs.add(context, { kind: 'set', name, now, setting, rhythm });
@@ -106,8 +114,12 @@ function checkTimer(stage: Stage, key: string, runs: readonly Committed<Run>[], 
     // The rhythm does not hold for a dead letter that is requeued.
     if (blamedAt === revision) return;
     const own = byRevision.get(revision) ?? [];
+    // A timer that is set again may keep the time of a retry.
+    let mayBeRetry = false;
     for (const run of own) {
+      mayBeRetry = run.kind === 'set' && timer !== undefined && keeps(run.rhythm, timer.rhythm);
       if (run.kind === 'cancel') timer = undefined;
+      else if (timer !== undefined && mayBeRetry) timer.setting = run.setting;
       else if (run.kind === 'set') timer = { ...run, earliestMs: tickAfter(run.rhythm, run.now) };
       else {
         assert(timer?.setting === run.setting, `${subject} has run, although it was replaced or cancelled`);
@@ -125,7 +137,7 @@ function checkTimer(stage: Stage, key: string, runs: readonly Committed<Run>[], 
     assert(dueMs <= latestMs, `${subject} is due at ${dueMs}, and so omits the tick at ${latestMs}`);
     assert.equal(error !== undefined, own.length === 0, `${subject} must have an error unless a run has succeeded`);
     if (error !== undefined) continue;
-    const isTick = dueMs >= timer.earliestMs && dueMs === tickAfter(timer.rhythm, dueMs - 1);
+    const isTick = dueMs >= timer.earliestMs && (mayBeRetry || dueMs === tickAfter(timer.rhythm, dueMs - 1));
     assert(isTick, `${subject} is due at ${dueMs}, which is no tick that is still to come`);
     timer.earliestMs = dueMs;
   }
