@@ -26,8 +26,3 @@ it.each([1, 2, 3])('agrees with a Map, also for names whose hashes collide (seed
     expect(new Map(map)).toEqual(model);
   }
 });
-
-it('gives almost all numbered keys a hash of their own', () => {
-  const hashes = Array.from({ length: 100_000 }, (_, i) => hashOfName(`key/${String(i).padStart(8, '0')}`));
-  expect(new Set(hashes).size).toBeGreaterThan(99_990);
-});

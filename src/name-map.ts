@@ -6,24 +6,12 @@
 let lastName = '';
 let lastHash = computeHash(lastName);
 
-/** It takes four characters in each step, and mixes so that the low bits depend on all of them. */
+/** FNV-1a, with a final mix so that the low bits depend on all characters. */
 function computeHash(name: string): number {
-  const { length } = name;
-  let hash = length;
-  let at = 0;
-  for (; at + 4 <= length; at += 4) {
-    const low = name.charCodeAt(at) | (name.charCodeAt(at + 1) << 8);
-    hash = mix(hash ^ low ^ (name.charCodeAt(at + 2) << 16) ^ (name.charCodeAt(at + 3) << 24));
-  }
-  for (; at < length; at++) hash = mix(hash ^ name.charCodeAt(at));
-  return hash;
-}
-
-function mix(value: number): number {
-  // After one round, the next four characters could cancel a difference.
-  const first = Math.imul(value, 0x85ebca6b);
-  const second = Math.imul(first ^ (first >>> 15), 0xc2b2ae35);
-  return second ^ (second >>> 13);
+  let hash = 0x811c9dc5 | 0;
+  for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193);
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
+  return hash ^ (hash >>> 13);
 }
 
 /** One name is usually looked up in several places in a row. */
