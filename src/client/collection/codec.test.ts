@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { Codec, type Schema } from './codec.js';
-import { storedBytes } from './decoded.js';
 
 /** What a put stores. */
 async function put(schema: Schema<unknown, unknown>, value: unknown): Promise<unknown> {
-  const { decoded } = new Codec('a/', schema).encode('1', value);
-  return JSON.parse(storedBytes(await decoded).toString());
+  const codec = new Codec('a/', schema);
+  const { decoded } = codec.encode('1', value);
+  return JSON.parse(codec.storedBytes(await decoded).toString());
 }
 
 class Money {
