@@ -97,7 +97,9 @@ describe.each(['hexkeep', 'etcd'] as const)('export and import on %s', { timeout
     const small = await start(['--max-txn-ops=10', '--max-request-bytes=20000']);
     const keys = numbers(50).map((i) => ({ key: `c/${10 + i}`, value: 'x'.repeat(5_000) }));
     writeFileSync(file, lines(...keys.with(30, { key: 'c/40', value: 'x'.repeat(3_000_000) })));
-    expect(await load('', small)).toMatchObject(refusal(1, /line 31: "c\/40" does not fit.* 30 of 50 keys were/));
+    expect(await load('', small)).toMatchObject(
+      refusal(1, /line 31: "c\/40" does not fit.* 30 of 50 keys were written. Until that is resolved/),
+    );
     writeFileSync(file, lines(...keys));
     expect(await totals('', small)).toMatchObject({ unchanged: 30, created: 20 });
     expect(await state('c/', small)).toEqual(keys.map(({ key, value }) => `${key.slice(2)}=${value}`));
@@ -116,6 +118,29 @@ describe.each(['hexkeep', 'etcd'] as const)('export and import on %s', { timeout
     expect(outputOf(await kvctl(target, `lease timetolive ${x?.toString(16)}`))).toMatch(/TTL\((5\d\d|600)s\)/);
     writeFileSync(file, lines({ key: 'd/x', value: '' }));
     expect(await load(' --existing=overwrite')).toMatchObject(refusal(1, /would become permanent/));
+  });
+
+  test('a resumed import gives the remaining keys the lease of the written ones, but no foreign lease', async () => {
+    const leased = (key: string) => ({ key, value: '', lease: key.charAt(2), ttl: 600 });
+    await target.kv.put('e/b1', '', { lease: (await target.lease.session(300)).lease });
+    writeFileSync(file, lines(leased('e/a1')));
+    await totals(' --leased=expire');
+    writeFileSync(file, lines(...['e/a1', 'e/a2', 'e/b1', 'e/b2'].map(leased)));
+    await totals(' --leased=expire');
+    const [a1, a2, b1, b2] = (await target.kv.prefix('e/')).kvs.map((kv) => kv.lease);
+    expect([a1 === a2, b1 === b2]).toEqual([true, false]);
+  });
+
+  test('a finished saga is imported with its forgotten IDs, and does not replace a running one', async () => {
+    const record = (state: string): string => JSON.stringify({ state, job: 'j', steps: [] });
+    await source.kv.put(`trip/${RECORDS}/1`, record('completed'));
+    for (const id of ['2', '', '3', '']) await source.kv.put(`trip/forgotten/${id}`, '');
+    await save('trip/');
+    expect(readFileSync(file, 'utf8')).toMatch(/"trip\/forgotten\/",.*"version":2/);
+    expect(await totals()).toMatchObject({ created: 4 });
+    expect(await totals()).toMatchObject({ unchanged: 4 });
+    await target.kv.put(`trip/${RECORDS}/1`, record('running'));
+    expect(await load(' --existing=overwrite')).toMatchObject(refusal(1, /the saga "trip" has workers or other keys/));
   });
 
   test('a service keeps its values, timers, used IDs and the order of its sends', async () => {

@@ -4,6 +4,7 @@ import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { Exit, ExitError } from '../../exit.js';
 import { escapeBytes, fromBytes, fromUtf8 } from '../../text.js';
 import { leaseText, textField } from '../history/change-lines.js';
+import { isSagaCounter } from './recipe-keys.js';
 
 const FORMAT = 1;
 
@@ -16,6 +17,8 @@ export interface Entry {
   /** The revisions are those of the exported cluster, or 0. */
   readonly createRevision: number;
   readonly modRevision: number;
+  /** An export has it only for a key whose version a recipe reads. Otherwise it is 0. */
+  readonly version: number;
   /** The lease's ID in hexadecimal, and the seconds that it had left. */
   readonly lease: { readonly id: string; readonly ttl: number } | undefined;
 }
@@ -30,10 +33,11 @@ export const firstLine = (prefix: Uint8Array, revision: number): string =>
 
 export const lastLine = (keys: number): string => `${JSON.stringify({ type: 'end', keys })}\n`;
 
-export function keyLine({ key, value, createRevision, modRevision, lease }: KeyValue, ttl: number): string {
+export function keyLine({ key, value, createRevision, modRevision, version, lease }: KeyValue, ttl: number): string {
   const revisions = { create_revision: createRevision, mod_revision: modRevision };
+  const counted = isSagaCounter(fromBytes(key), value) ? { version } : {};
   const leased = lease === 0n ? {} : { lease: leaseText(lease), ttl };
-  return `${JSON.stringify({ ...textField('key', key), ...textField('value', value), ...revisions, ...leased })}\n`;
+  return `${JSON.stringify({ ...textField('key', key), ...textField('value', value), ...revisions, ...counted, ...leased })}\n`;
 }
 
 /** `problem` is a byte string. */
@@ -46,7 +50,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const KEY_FIELDS: ReadonlySet<string> = new Set([
   ...['key', 'key_base64', 'value', 'value_base64'],
-  ...['create_revision', 'mod_revision', 'lease', 'ttl'],
+  ...['create_revision', 'mod_revision', 'version', 'lease', 'ttl'],
 ]);
 
 function bytesIn(fields: Fields, name: string, line: number): Uint8Array {
@@ -90,6 +94,7 @@ function entryIn(fields: Fields, line: number): Entry {
     value: bytesIn(fields, 'value', line),
     createRevision: numberIn(fields, 'create_revision', line),
     modRevision: numberIn(fields, 'mod_revision', line),
+    version: numberIn(fields, 'version', line),
     lease: leaseIn(fields, line),
   };
 }

@@ -12,7 +12,7 @@ import { Spool } from '../history/undo/spool.js';
 import { LEASED, makePlan, type Plan } from './plan.js';
 import { entriesIn } from './read-file.js';
 import { RecipeCheck } from './recipe-check.js';
-import { EXISTING, type Outcome, Target } from './target.js';
+import { EXISTING, KeyRefused, type Outcome, Target } from './target.js';
 
 interface ImportOptions {
   readonly acceptReordering: boolean;
@@ -38,7 +38,7 @@ function failure(error: unknown, outcome: string): ExitError {
 
 /** Returns what the import would do. Throws ExitError if it must not begin. */
 async function preview(plan: Plan, target: Target, acceptsReordering: boolean): Promise<Totals> {
-  const [totals, recipes] = [noTotals(), new RecipeCheck()];
+  const [totals, recipes] = [noTotals(), new RecipeCheck(plan.recipes)];
   let done = 0;
   await withProgress('Comparing', 'keys', async (progress) => {
     for await (const batch of plan.batches())
@@ -51,6 +51,12 @@ async function preview(plan: Plan, target: Target, acceptsReordering: boolean): 
   await recipes.check(target, acceptsReordering);
   return totals;
 }
+
+/** Says how to go on after `error` has ended the writing. */
+const adviceAfter = (error: unknown): string =>
+  error instanceof KeyRefused
+    ? 'Until that is resolved, the import stops at this key again'
+    : 'Running the import again writes the rest';
 
 async function apply(plan: Plan, target: Target): Promise<Totals> {
   const totals = noTotals();
@@ -70,7 +76,7 @@ async function apply(plan: Plan, target: Target): Promise<Totals> {
   } catch (error) {
     const written = `${totals.created + totals.overwritten} of ${plan.keys} keys were written`;
     const doubt = target.isInDoubt ? ', and perhaps those of one more transaction' : '';
-    throw failure(error, `${written}${doubt}. Running the import again writes the rest`);
+    throw failure(error, `${written}${doubt}. ${adviceAfter(error)}`);
   }
 }
 

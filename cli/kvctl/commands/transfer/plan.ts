@@ -4,7 +4,16 @@
 import type { Spool, Stored } from '../history/undo/spool.js';
 import { batchesOf } from './batches.js';
 import { badLine, type Entry, quoted } from './format.js';
-import { groupOf, obstacleOf, type Place, placeOf, purposeOfLease, restamped } from './recipe-keys.js';
+import {
+  groupOf,
+  obstacleOf,
+  type Place,
+  placeOf,
+  purposeOfLease,
+  type Recipe,
+  recipeOf,
+  restamped,
+} from './recipe-keys.js';
 
 export const LEASED = ['refuse', 'skip', 'expire'] as const;
 export type Leased = (typeof LEASED)[number];
@@ -13,6 +22,8 @@ export interface Plan {
   readonly keys: number;
   /** The keys that are left out because of their leases. */
   readonly skipped: number;
+  /** Those that the imported keys prove. */
+  readonly recipes: readonly Recipe[];
   /** Yields the same batches at every call. */
   batches(): AsyncGenerator<Entry[]>;
 }
@@ -42,9 +53,14 @@ async function refuseDuplicates(entries: AsyncIterable<Entry>): Promise<void> {
 
 /** Throws ExitError if the user must decide. */
 function isImported(entry: Entry, leased: Leased, groups: ReadonlySet<string>): boolean {
-  if (entry.lease === undefined) return true;
   const purpose = purposeOfLease(entry, groups);
-  if (purpose === 'process' || entry.lease.ttl === 0) return false;
+  if (purpose === 'process' || entry.lease?.ttl === 0) return false;
+  if (entry.lease === undefined) {
+    if (purpose === undefined) return true;
+    if (leased === 'skip') return false;
+    const remedy = 'keep "lease" and "ttl" in its line, or free such IDs with --leased=skip';
+    throw badLine(entry.line, `${quoted(entry.key)} has lost its lease, and would keep an ID taken forever: ${remedy}`);
+  }
   if (purpose === 'id' || leased === 'expire') return true;
   if (leased === 'skip') return false;
   const remedy = 'leave such keys out with --leased=skip, or give them new leases with --leased=expire';
@@ -53,15 +69,16 @@ function isImported(entry: Entry, leased: Leased, groups: ReadonlySet<string>): 
 
 /**
  * Keys of different rounds never share a transaction. Those of one transaction get one revision, so a sequence needs the
- * next round whenever its ties would put a key before the previous one.
+ * next round whenever its ties would not put a key behind the previous one.
  */
 function roundsOf(sequences: Iterable<Placed[]>): Round[] {
   const rounds: Round[] = [[]];
   for (const sequence of sequences) {
     sequence.sort((a, b) => a.revision - b.revision || (a.tie < b.tie ? -1 : 1));
     let round = 0;
-    for (const [rank, { tie, isSend, load }] of sequence.entries()) {
-      if (!isSend && tie < (sequence[rank - 1]?.tie ?? '')) round++;
+    for (const [rank, { revision, tie, isSend, load }] of sequence.entries()) {
+      const previous = sequence[rank - 1];
+      if (!isSend && previous !== undefined && previous.revision < revision && tie <= previous.tie) round++;
       const loadSend = (): Promise<Entry> => load().then((entry) => ({ ...entry, key: restamped(entry.key, rank) }));
       rounds[round] ??= [];
       rounds[round]?.push(isSend ? loadSend : load);
@@ -87,6 +104,7 @@ export async function makePlan(entries: AsyncIterable<Entry>, leased: Leased, sp
   if (!isSorted) await refuseDuplicates(entriesOf(stored));
 
   const sequences = new Map<string, Placed[]>();
+  const recipes = new Map<string, Recipe>();
   let [keys, skipped] = [0, 0];
   for await (const entry of entriesOf(stored)) {
     const obstacle = obstacleOf(entry, groups);
@@ -96,6 +114,8 @@ export async function makePlan(entries: AsyncIterable<Entry>, leased: Leased, sp
       continue;
     }
     keys++;
+    const recipe = recipeOf(entry);
+    if (recipe !== undefined) recipes.set(`${recipe.kind} ${recipe.name}`, recipe);
     const place = placeOf(entry);
     if (place === undefined) continue;
     const { sequence, ...rest } = place;
@@ -111,5 +131,5 @@ export async function makePlan(entries: AsyncIterable<Entry>, leased: Leased, sp
     yield* batchesOf(unordered());
     for (const round of rounds) yield* batchesOf(loaded(round));
   }
-  return { keys, skipped, batches };
+  return { keys, skipped, recipes: [...recipes.values()], batches };
 }

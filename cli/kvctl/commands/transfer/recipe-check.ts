@@ -1,8 +1,8 @@
-// Refuses an import that would mix the keys of a service, a queue or an outbox with others, or let new jobs pass old ones.
+// Refuses an import that would mix the keys of a service, a queue, a saga or an outbox with others, or let new jobs pass old ones.
 
 import { Exit, ExitError } from '../../exit.js';
 import { type Entry, quoted } from './format.js';
-import { type Recipe, recipeOf, revisionInId } from './recipe-keys.js';
+import { type Recipe, revisionInId } from './recipe-keys.js';
 import type { Outcome, Target } from './target.js';
 
 interface Tally {
@@ -14,19 +14,26 @@ interface Tally {
 }
 
 export class RecipeCheck {
-  readonly #tallies = new Map<string, Tally>();
+  /** By the names of their recipes. A saga shares its name with the queue of its jobs. */
+  readonly #tallies: ReadonlyMap<string, readonly Tally[]>;
+
+  constructor(recipes: readonly Recipe[]) {
+    const tallies = recipes.map((recipe): Tally => ({ recipe, unchanged: 0, revision: 0 }));
+    this.#tallies = Map.groupBy(tallies, ({ recipe }) => recipe.name);
+  }
 
   add({ key }: Entry, outcome: Outcome): void {
-    const recipe = recipeOf(key);
-    if (recipe === undefined) return;
-    const tally = this.#tallies.getOrInsert(`${recipe.kind} ${recipe.name}`, { recipe, unchanged: 0, revision: 0 });
-    if (outcome === 'unchanged') tally.unchanged++;
-    else tally.revision = Math.max(tally.revision, revisionInId(key));
+    for (let end = key.indexOf('/'); end >= 0; end = key.indexOf('/', end + 1))
+      for (const tally of this.#tallies.get(key.slice(0, end)) ?? []) {
+        if (!tally.recipe.folders.some((folder) => key.startsWith(folder))) continue;
+        if (outcome === 'unchanged') tally.unchanged++;
+        else tally.revision = Math.max(tally.revision, revisionInId(key));
+      }
   }
 
   /** Call it when all entries have been added. Throws ExitError. */
-  async check(target: Target, acceptsReordering: boolean): Promise<void> {
-    for (const { recipe, unchanged, revision } of this.#tallies.values()) {
+  async check(target: Pick<Target, 'count'>, acceptsReordering: boolean): Promise<void> {
+    for (const { recipe, unchanged, revision } of [...this.#tallies.values()].flat()) {
       const counts = await Promise.all(recipe.folders.map((folder) => target.count(folder)));
       const title = `${recipe.kind} ${quoted(recipe.name)}`;
       if (counts.reduce((sum, { count }) => sum + count, 0) > unchanged)

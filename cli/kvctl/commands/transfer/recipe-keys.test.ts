@@ -20,7 +20,15 @@ test.each([
   [`${keys.state}seats/1`, undefined],
   ['cars/1/owner', undefined],
 ])('the lease of %s stands for %s', (key, purpose) => {
-  const entry = { line: 1, key, value: Buffer.of(), createRevision: 0, modRevision: 0, lease: { id: '7a', ttl: 9 } };
+  const entry = {
+    line: 1,
+    key,
+    value: Buffer.of(),
+    createRevision: 0,
+    modRevision: 0,
+    version: 0,
+    lease: { id: '7a', ttl: 9 },
+  };
   expect(purposeOfLease(entry, new Set([layout.name]))).toBe(purpose);
 });
 

@@ -23,7 +23,6 @@ type Found = readonly (KeyValue | undefined)[];
 
 /** How often a batch is sent while other clients change its keys, or its leases end. */
 const ATTEMPTS_MAX = 5;
-const LEASES_CACHED_MAX = 100_000;
 
 /** Whether a request with fewer keys may succeed. gRPC's own limit has no error of its own. */
 function isTooLarge(error: unknown): boolean {
@@ -39,16 +38,28 @@ function isTooLarge(error: unknown): boolean {
 const readsOf = (entries: readonly Entry[]): RequestOpInit[] => entries.map(({ key }) => op.get(toBytes(key)));
 const foundIn = ({ responses }: TxnResponse): Found => responses.map(({ responseRange }) => responseRange?.kvs[0]);
 
-const failure = ({ line, key }: Entry, problem: string, options?: ErrorOptions): ExitError =>
-  new ExitError(Exit.error, `line ${line}: ${quoted(key)} ${problem}`, options);
+const about = ({ line, key }: Entry, problem: string): string => `line ${line}: ${quoted(key)} ${problem}`;
+
+/** A repetition of the import would fail at the same key. */
+export class KeyRefused extends ExitError {
+  constructor(entry: Entry, problem: string, options?: ErrorOptions) {
+    super(Exit.error, about(entry, problem), options);
+  }
+}
+
+type Lease = NonNullable<Entry['lease']>;
+
+const nameOf = ({ id, ttl }: Lease): string => `${id} ${ttl}`;
 
 export class Target {
   /** Whether the last write has failed in a way that leaves its effect unknown. */
   isInDoubt = false;
   readonly #cluster: Pick<Context, 'ask'>;
   readonly #existing: Existing;
-  /** The new leases, by the IDs in the file. */
+  /** The new leases, by the `nameOf` of those in the file. */
   readonly #leases = new Map<string, Promise<bigint>>();
+  /** The leases of the keys that the cluster has already, by the same names. An interrupted import may have granted them. */
+  readonly #earlierLeases = new Map<string, bigint>();
   /** It falls when the server refuses a request for its number of operations. */
   #keysMax = Number.POSITIVE_INFINITY;
 
@@ -68,7 +79,12 @@ export class Target {
   compare(batch: readonly Entry[], onOutcome: OnOutcome): Promise<void> {
     return this.#inParts(batch, async (entries) => {
       const found = foundIn(await this.#cluster.ask(KVService.txn, { success: readsOf(entries) }, 'read'));
-      for (const [i, entry] of entries.entries()) onOutcome(entry, this.#outcomeOf(entry, found[i]));
+      for (const [i, entry] of entries.entries()) {
+        const outcome = this.#outcomeOf(entry, found[i]);
+        if (outcome === 'unchanged' && entry.lease !== undefined)
+          this.#earlierLeases.set(nameOf(entry.lease), found[i]?.lease ?? 0n);
+        onOutcome(entry, outcome);
+      }
     });
   }
 
@@ -88,7 +104,7 @@ export class Target {
         }
         found = changed;
       }
-      throw failure(entries[0] as Entry, 'or a key after it keeps changing');
+      throw new ExitError(Exit.error, about(entries[0] as Entry, 'or a key after it keeps changing'));
     });
   }
 
@@ -98,10 +114,13 @@ export class Target {
     if (isLeased === getsLease && Buffer.compare(found.value, entry.value) === 0) return 'unchanged';
     if (this.#existing === 'keep') return 'kept';
     if (isLeased && !getsLease)
-      throw failure(entry, 'exists with a lease, and would become permanent: delete it, or give --existing=keep');
+      throw new KeyRefused(
+        entry,
+        'exists with a lease, and would become permanent: delete it, or give --existing=keep',
+      );
     if (this.#existing === 'overwrite') return 'overwritten';
     const difference = isLeased === getsLease ? 'with another value' : 'without a lease';
-    throw failure(entry, `exists ${difference}: give --existing=overwrite or --existing=keep`);
+    throw new KeyRefused(entry, `exists ${difference}: give --existing=overwrite or --existing=keep`);
   }
 
   /** Resolves to undefined if it has written, and otherwise to the state on which to base the next attempt. */
@@ -116,17 +135,32 @@ export class Target {
     } catch (error) {
       this.isInDoubt = isTransient(rpcCause(error)) && !hadNoEffect(rpcCause(error));
       if (!errors.leaseNotFound.is(rpcCause(error))) throw error;
-      this.#leases.clear();
+      await this.#forgetEnded(writes);
       return found;
     }
   }
 
+  /** The error of a transaction does not say which of its leases has ended. */
+  async #forgetEnded(writes: readonly Entry[]): Promise<void> {
+    for (const name of new Set(writes.flatMap(({ lease }) => (lease === undefined ? [] : [nameOf(lease)]))))
+      if ((await this.#grantedSeconds(await this.#leases.get(name))) === undefined) this.#leases.delete(name);
+  }
+
+  /** Undefined if there is no such lease. */
+  async #grantedSeconds(ID: bigint | undefined): Promise<number | undefined> {
+    if (ID === undefined) return undefined;
+    const { TTL, grantedTTL } = await this.#cluster.ask(LeaseService.leaseTimeToLive, { ID }, 'read');
+    return TTL < 0 ? undefined : grantedTTL;
+  }
+
   async #leaseFor(lease: Entry['lease']): Promise<bigint> {
     if (lease === undefined) return 0n;
-    if (this.#leases.size === LEASES_CACHED_MAX) this.#leases.clear();
-    const grant = async (): Promise<bigint> =>
-      (await this.#cluster.ask(LeaseService.leaseGrant, { TTL: lease.ttl }, 'write')).ID;
-    return this.#leases.getOrInsertComputed(`${lease.id} ${lease.ttl}`, grant);
+    return this.#leases.getOrInsertComputed(nameOf(lease), async (name) => {
+      const earlier = this.#earlierLeases.get(name);
+      // A lease of another duration is not from an import of this file.
+      if (earlier !== undefined && (await this.#grantedSeconds(earlier)) === lease.ttl) return earlier;
+      return (await this.#cluster.ask(LeaseService.leaseGrant, { TTL: lease.ttl }, 'write')).ID;
+    });
   }
 
   /** Halves the entries until the server accepts them, so that its limits need no flags. */
@@ -138,7 +172,11 @@ export class Target {
       } catch (cause) {
         if (!isTooLarge(cause)) throw cause;
         if (entries.length === 1)
-          throw failure(entries[0] as Entry, `does not fit a request: ${(cause as Error).message}`, { cause });
+          throw new KeyRefused(
+            entries[0] as Entry,
+            `does not fit a request (${(cause as Error).message}): remove its line, or raise the server's limit`,
+            { cause },
+          );
         if (errors.tooManyOps.is(rpcCause(cause))) this.#keysMax = half;
       }
     }

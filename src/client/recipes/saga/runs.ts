@@ -11,7 +11,7 @@ import { op, when } from '../../kv/txn.js';
 import type { Space } from '../shared/space.js';
 import { RECORDS, TOMBSTONES } from './progress.js';
 
-const TOMBSTONES_MAX = 100_000;
+export const TOMBSTONES_MAX = 100_000;
 
 /** Must commit with the deletion of the saga's record. */
 export function tombstoneOp(space: Space, id: string, tombstonesMax = TOMBSTONES_MAX): RequestOpInit {
