@@ -74,7 +74,7 @@ export class ServiceWork {
     for (const service of this.#services()) {
       if (this.#unreadable.has(service)) continue;
       try {
-        const found = await service.waiting(revision);
+        const found = await service.waiting(revision, this.#stuck);
         revision = found.revision;
         work.push(...found.work.filter(({ cell }) => !this.#stuck.has(cell)));
       } catch (error) {

@@ -87,7 +87,7 @@ export class EmbeddedTime implements SkippedTime {
   }
 
   async #stepThrough(work: ServiceWork, ms: number, running: Running): Promise<void> {
-    const endMs = this.wallMs() + ms;
+    const [endMs, aheadMs] = [this.wallMs() + ms, this.#aheadMs];
     this.#heldMs = endMs - ms;
     try {
       do {
@@ -96,10 +96,13 @@ export class EmbeddedTime implements SkippedTime {
       } while (this.#heldMs < endMs);
       await work.finish(endMs);
     } finally {
-      this.#aheadMs = this.#heldMs - realClock.wallMs();
+      // A skip that has taken longer than it skips must not leave the clients behind, or a later one would miss a time from `Date.now()`.
+      const heldAheadMs = this.#heldMs - realClock.wallMs();
+      this.#aheadMs = Math.max(aheadMs, heldAheadMs);
       this.#heldMs = undefined;
       const last = this.#steps.at(-1);
       if (last !== undefined) last.aheadMs = this.#aheadMs;
+      if (heldAheadMs < aheadMs) for (const listener of this.listeners) listener();
     }
   }
 

@@ -28,8 +28,11 @@ export interface WaitingWork {
 }
 
 export interface LinkedService {
-  /** Reads the first work of each lane at `revision`, or at the newest one if that is 0. */
-  waiting(revision: number): Promise<{ readonly revision: number; readonly work: readonly WaitingWork[] }>;
+  /** Reads the first work of each lane at `revision`, or at the newest one if that is 0. It reads past the `stuck` cells. */
+  waiting(
+    revision: number,
+    stuck: ReadonlySet<string>,
+  ): Promise<{ readonly revision: number; readonly work: readonly WaitingWork[] }>;
 }
 
 /** Other releases of the library read this, so fields may only be added. */

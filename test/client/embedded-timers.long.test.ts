@@ -1,7 +1,9 @@
 // `advanceTime` of the test kit stops at the timers and retries of services.
 
+import { setTimeout } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it, type MockInstance, vi } from 'vitest';
 import { Client, typed } from '../../src/client/index.js';
+import { laneOf } from '../../src/client/recipes/ownership/lanes.js';
 import { type EmbeddedCluster, startCluster } from '../../src/node/embedded.js';
 import { LONG_WAIT } from '../support/harness/wait.js';
 
@@ -58,6 +60,19 @@ function clocksOf({ ownership }: Client) {
       note: ({ times, now }) => void times.put(String(now), now),
       echo({ send, cell }): void {
         send(cell, this.echo);
+      },
+      noteAt({ timers }, at: number): void {
+        timers.set('note', { at }, this.note);
+      },
+      async noteSlowly({ times, now }): Promise<void> {
+        await setTimeout(300);
+        times.put(String(now), now);
+      },
+      later({ timers }, ms: number): void {
+        timers.set('later', ms, this.relay);
+      },
+      relay({ send, cell }): void {
+        send(cell, this.noteSlowly);
       },
       hang: () => new Promise<void>(() => {}),
       fail(): void {
@@ -151,4 +166,27 @@ it('adds up skips that overlap', async () => {
   const startMs = await clocks.at('a').start(20 * MINUTE_MS);
   await Promise.all([cluster.advanceTime(HOUR_MS), cluster.advanceTime(HOUR_MS)]);
   expect(await clocks.at('a').times()).toEqual(ticks(startMs, 20 * MINUTE_MS, 6));
+});
+
+it('reaches a time from Date.now() after a skip that has taken longer than it skipped', async () => {
+  const { clocks } = clocksOf(client);
+  await using _worker = await clocks.serve({ ...quietly, timeoutMs: 100_000 });
+  await clocks.send('hung').hang();
+  await cluster.advanceTime(0);
+  const atMs = Date.now() + MINUTE_MS;
+  await clocks.at('a').noteAt(atMs);
+  await cluster.advanceTime(MINUTE_MS);
+  expect(await clocks.at('a').times()).toEqual([atMs]);
+});
+
+it('sees the sends of a cell behind the many sends of a stuck one', async () => {
+  const { clocks } = clocksOf(client);
+  await using _worker = await clocks.serve({ ...quietly, timeoutMs: 100_000 });
+  const names = Array.from({ length: 2_000 }, (_, i) => `later${i}`);
+  const cell = clocks.at(names.find((name) => laneOf(name) === laneOf('hung')) as string);
+  for (let i = 0; i < 20; i++) await clocks.send('hung').hang();
+  await cell.later(MINUTE_MS);
+  await cluster.advanceTime(HOUR_MS);
+  const [timeMs = Number.NaN] = await cell.times();
+  expect((await cell.now()) - timeMs).toBeGreaterThan(58 * MINUTE_MS);
 });
