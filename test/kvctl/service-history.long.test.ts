@@ -125,7 +125,7 @@ describe.each(['hexkeep', 'etcd'] as const)('on %s', (kind) => {
     ]);
   });
 
-  test('shows a tick, and the deletion of a cell as one event without the expiry of its mark', async () => {
+  test('shows a tick, and the deletion of a cell without its values or the expiry of its mark', async () => {
     const keys = cellKeys('shop', 'east');
     await shop.at('east').hourly();
     await shop.runNow('east', 'timers/hourly');
@@ -136,6 +136,7 @@ describe.each(['hexkeep', 'etcd'] as const)('on %s', (kind) => {
     expect(await story('east')).toEqual([
       ...['call hourly', 'timer set add 3', 'result hourly', `timer ${hasTimes ? 'replaced' : 'set again'} add 3`],
       ...(hasTimes ? ['timer ran add 3', ...changes] : ['timer set again add 3', ...changes]),
+      'timer removed add 3',
       'cell deleted',
     ]);
   });
@@ -145,6 +146,16 @@ describe.each(['hexkeep', 'etcd'] as const)('on %s', (kind) => {
       hasTimes ? { code: 0, stdout: 'No events.\n' } : { code: 1, stderr: expect.stringContaining('give --since a') },
     );
     expect(await kvctl('north --since=99999999')).toMatchObject({ code: 1, stderr: expect.stringContaining('future') });
+  });
+
+  test('does not read the revision of a compaction, whose events lack the former values', async () => {
+    await shop.at('edge').remind(HOUR_MS);
+    await shop.at('edge').remind(2 * HOUR_MS);
+    const revision = (await events('edge')).at(-1)?.revision ?? 0;
+    await client.kv.compact(revision);
+    const stderr = expect.stringContaining(`the history up to revision ${revision}`);
+    expect(await kvctl(`edge --since=${revision}`)).toMatchObject({ code: 1, stderr });
+    expect(await story(`edge --since=${revision}`)).toEqual([]);
   });
 
   test('says when a compaction has cut the span, and lists the rest', async () => {

@@ -38,6 +38,7 @@ const recordOf = (event: CellEvent): ReportRecord =>
     revision: event.revision,
     event: event.kind,
     name: event.name,
+    aliases: event.aliases?.join(', ') ?? '',
     id: event.id,
     value: event.value ?? '',
     error: event.error ?? '',
@@ -47,9 +48,12 @@ const recordOf = (event: CellEvent): ReportRecord =>
   });
 
 /** The table cuts a long cell, so the value comes last. */
-function summaryOf({ timeMs, revision, kind, name, id, value, error, failures, dueMs }: CellEvent): ReportRecord {
+export function summaryOf(event: CellEvent): ReportRecord {
+  const { timeMs, revision, kind, name, aliases, id, value, error, failures = 0, dueMs } = event;
   const details = [
-    failures === undefined ? '' : `attempt ${failures}`,
+    aliases === undefined ? '' : `also named ${aliases.join(' and ')}`,
+    // The failed tick of a timer that repeats has an error, but counts no attempts.
+    failures === 0 ? '' : `attempt ${failures}`,
     dueMs === undefined ? '' : `${error === undefined ? 'due' : 'next'} ${timeText(dueMs)}`,
     error ?? value ?? '',
   ];

@@ -19,9 +19,12 @@ export interface KeyChange {
 const KINDS = [
   'call',
   'send ended',
+  'send cancelled',
+  'send removed',
   'timer ran',
   'timer ended',
   'timer cancelled',
+  'timer removed',
   'dead letter removed',
   'cell deleted',
   'put',
@@ -39,6 +42,7 @@ const KINDS = [
   'send failed',
   'timer failed',
   'dead letter',
+  'converted',
 ] as const;
 
 export interface CellEvent {
@@ -48,6 +52,8 @@ export interface CellEvent {
   readonly kind: (typeof KINDS)[number];
   /** The method, or the collection of a value. */
   readonly name: string;
+  /** The other names of a renamed method, under which the same result is stored. */
+  readonly aliases?: readonly string[] | undefined;
   /** The ID of a call, a send or a value, or the name of a timer. */
   readonly id: string;
   /** The input, the result or the value, as it is stored. */
@@ -57,7 +63,7 @@ export interface CellEvent {
   readonly failures?: number | undefined;
   /** When the timer or the next attempt is due. */
   readonly dueMs?: number | undefined;
-  /** The due time of the timer that the change has removed or replaced. */
+  /** The due time of the timer or the retry that the change has removed or replaced. */
   readonly formerDueMs?: number | undefined;
 }
 
@@ -122,6 +128,15 @@ function isNextTick({ value, previous }: KeyChange): boolean {
   );
 }
 
+/** `convertAll` changes nothing but the input and the names of a timer, a retry or a dead letter. */
+function isConversion({ value, previous }: KeyChange): boolean {
+  const [after, before] = [value, previous].map((bytes) => bytes && objectIn<SendRecord>(bytes));
+  if (after === undefined || before === undefined) return false;
+  const fields = new Set([...Object.keys(after), ...Object.keys(before)] as (keyof SendRecord)[]);
+  const changed = [...fields].filter((field) => JSON.stringify(after[field]) !== JSON.stringify(before[field]));
+  return changed.length > 0 && changed.every((field) => field === 'input' || field === 'aliases');
+}
+
 /** `isPut` says whether the same commit puts a key. */
 function timerEvent(keys: CellKeys, id: string, change: KeyChange, isPut: (key: string) => boolean): Found | undefined {
   const [after, before] = [requestIn(change.value), requestIn(change.previous)];
@@ -130,6 +145,7 @@ function timerEvent(keys: CellKeys, id: string, change: KeyChange, isPut: (key: 
     return { kind: 'timer ended', name: before.method ?? '', id, value: before.value, formerDueMs: before.dueMs };
   }
   const { method: name = '', ...rest } = after;
+  if (isConversion(change)) return { kind: 'converted', name, id, value: rest.value };
   if (hasFailed(after, before)) return { kind: 'timer failed', name, id, ...rest };
   const kind = change.previous === undefined ? 'timer set' : isNextTick(change) ? 'timer ran' : 'timer set again';
   return { kind, name, id, value: rest.value, dueMs: rest.dueMs, formerDueMs: before.dueMs };
@@ -144,7 +160,7 @@ function eventOf(keys: CellKeys, change: KeyChange, isPut: (key: string) => bool
   const sendEnded = (name: string, id: string): Found | undefined =>
     isPut(`${keys.retries}${name}/${id}`) || isPut(`${keys.dead}sends/${name}/${id}`) || isPut(keys.result(name, id))
       ? undefined
-      : { kind: 'send ended', name, id, value: requestIn(previous).value };
+      : { kind: 'send ended', name, id, value: requestIn(previous).value, formerDueMs: requestIn(previous).dueMs };
 
   if (key === keys.state) return value && { kind: 'cell deleted', name: '', id: '' };
   if (under(keys.timers)) return timerEvent(keys, textAfter(keys.timers, change.key), change, isPut);
@@ -175,12 +191,14 @@ function eventOf(keys: CellKeys, change: KeyChange, isPut: (key: string) => bool
     const [name, id] = namesAfter(keys.retries);
     if (value === undefined) return sendEnded(name, id);
     const { method: _method, ...after } = requestIn(value);
+    if (isConversion(change)) return { kind: 'converted', name, id, value: after.value };
     return { kind: hasFailed(after, requestIn(previous)) ? 'send failed' : 'send rescheduled', name, id, ...after };
   }
   if (under(keys.dead)) {
     const [folder, rest] = namesAfter(keys.dead);
     const { method = '', ...letter } = requestIn(value ?? previous);
     const [name, id] = folder === 'timers' ? [method, rest] : splitName(rest);
+    if (isConversion(change)) return { kind: 'converted', name, id, value: letter.value };
     return value === undefined
       ? { kind: 'dead letter removed', name, id }
       : { kind: 'dead letter', name, id, ...letter };
@@ -188,23 +206,67 @@ function eventOf(keys: CellKeys, change: KeyChange, isPut: (key: string) => bool
   return undefined;
 }
 
+/** The deletion of a cell stands for that of its values and dead letters. One of its timers or sends may have run, and caused it. */
+function besideDeletion(event: Found): Found[] {
+  if (event.kind === 'delete' || event.kind === 'dead letter removed') return [];
+  if (event.kind === 'timer ended') return [{ ...event, kind: 'timer removed' }];
+  return [event.kind === 'send ended' ? { ...event, kind: 'send removed' } : event];
+}
+
+/**
+ * A call with a chosen ID stores one result under each name of its method. Returns the keys of such results, each with the names
+ * that its event stands for, or with undefined if it has no event. The requests that the commit ends tell which names were called.
+ */
+function copiedResults(keys: CellKeys, changes: readonly KeyChange[]): Map<string, string[] | undefined> {
+  const ended = new Set<string>();
+  const namesByResult = new Map<string, { readonly id: string; readonly names: string[] }>();
+  for (const { key, value } of changes) {
+    const under = (prefix: string): string | undefined =>
+      utf8(key).startsWith(prefix) ? textAfter(prefix, key) : undefined;
+    const result = under(keys.results);
+    if (value === undefined)
+      ended.add(under(keys.calls) ?? under(keys.retries) ?? splitName(under(keys.sends) ?? '')[1]);
+    else if (result !== undefined) {
+      const [name, id] = splitName(result);
+      const identity = JSON.stringify([id, utf8(value)]);
+      namesByResult.set(identity, { id, names: [...(namesByResult.get(identity)?.names ?? []), name] });
+    }
+  }
+  const copies = new Map<string, string[] | undefined>();
+  for (const { id, names } of namesByResult.values()) {
+    const called = names.filter((name) => ended.has(`${name}/${id}`));
+    const shown = called.length > 0 ? called : names.slice(0, 1);
+    const aliases = names.filter((name) => !shown.includes(name));
+    if (aliases.length === 0) continue;
+    for (const name of names) copies.set(keys.result(name, id), shown.includes(name) ? aliases : undefined);
+  }
+  return copies;
+}
+
 /** The events of one revision. `changes` are all that it has in the cell's lane. */
 export function eventsOf(keys: CellKeys, revision: number, changes: readonly KeyChange[]): CellEvent[] {
   const puts = new Set(changes.filter(({ value }) => value !== undefined).map(({ key }) => utf8(key)));
-  // The one event of a cell's deletion stands for those of all its keys.
-  const shown = puts.has(keys.state) ? changes.filter(({ value }) => value !== undefined) : changes;
-  return shown
-    .flatMap((change) => eventOf(keys, change, (key) => puts.has(key)) ?? [])
+  const copies = copiedResults(keys, changes);
+  return changes
+    .flatMap((change): Found[] => {
+      const event = eventOf(keys, change, (key) => puts.has(key));
+      if (event === undefined) return [];
+      const key = utf8(change.key);
+      if (copies.has(key)) return copies.get(key) === undefined ? [] : [{ ...event, aliases: copies.get(key) }];
+      return puts.has(keys.state) ? besideDeletion(event) : [event];
+    })
     .map((event) => ({ revision, ...event }))
     .sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind));
 }
 
-/** A run and a cancellation leave the same keys. The time tells them apart only before a timer is due, when it cannot have run. */
+/** A run and a cancellation leave the same keys. The time tells them apart only before a timer or a retry is due, when it cannot have run. */
 export function withTime(event: CellEvent, timeMs: number | undefined): CellEvent {
   const { kind, dueMs = 0, formerDueMs = 0 } = event;
   // The orders of two workers can be equal by chance, so only the time confirms a run.
   if (timeMs === undefined) return kind === 'timer ran' ? { ...event, kind: 'timer set again' } : event;
-  if (timeMs + CLOCK_DIFFERENCE_MS_MAX >= formerDueMs) return { ...event, timeMs };
+  const isNeutral = kind === 'timer removed' || kind === 'send removed';
+  if (isNeutral || timeMs + CLOCK_DIFFERENCE_MS_MAX >= formerDueMs) return { ...event, timeMs };
+  if (kind === 'send ended') return { ...event, timeMs, kind: 'send cancelled' };
   if (kind === 'timer ended') return { ...event, timeMs, kind: 'timer cancelled' };
   return { ...event, timeMs, kind: dueMs > formerDueMs ? 'timer postponed' : 'timer replaced' };
 }

@@ -30,10 +30,36 @@ test.each<[string, KeyChange[]]>([
   ['dead letter', [change(timer, failed(NOW_MS, 11), undefined), change(deadTimer, undefined, failed(0, 12))]],
   ['send rescheduled', [change(retry, undefined, at(NOW_MS))]],
   ['send ended', [change(retry, failed(NOW_MS, 1), undefined)]],
+  ['send cancelled', [change(retry, failed(130_000, 1), undefined)]],
+  ['converted', [change(timer, at(NOW_MS, { order: 1, input: 1 }), at(NOW_MS, { order: 1, input: [1] }))]],
+  ['timer set again', [change(timer, at(NOW_MS, { order: 1, input: 1 }), at(NOW_MS, { order: 2, input: 2 }))]],
+  ['converted', [change(retry, failed(130_000, 1), { ...failed(130_000, 1), aliases: ['n'] })]],
+  ['converted', [change(deadTimer, failed(0, 12), { ...failed(0, 12), aliases: ['n'] })]],
+  ['dead letter', [change(deadTimer, { ...failed(0, 12), made: 'a' }, { ...failed(0, 12), made: 'b', input: 1 })]],
   ['call removed', [change(`${keys.calls}m/1`, {}, undefined)]],
   ['call withdrawn', [change(keys.result('m', '1'), undefined, { error: {}, withdrawn: true })]],
 ])('case %#: %s', (kind, changes) => {
   expect(eventsOf(keys, 1, changes).map((event) => withTime(event, NOW_MS).kind)).toEqual([kind]);
+});
+
+test('the deletion of a cell lists its timers and sends, one of which may have caused it', () => {
+  const deleted = [timer, retry, `${keys.sends}stamp/m`, deadTimer, `${keys.state}items/1`];
+  const changes = [...deleted.map((key) => change(key, at(900_000), undefined)), change(keys.state, undefined, '')];
+  const kinds = eventsOf(keys, 1, changes).map((event) => withTime(event, NOW_MS).kind);
+  expect(kinds).toEqual(['send removed', 'send removed', 'timer removed', 'cell deleted']);
+});
+
+test.each<[string[], object[]]>([
+  [[], [{ name: 'new', aliases: ['old'] }]],
+  [[`${keys.calls}old/1`], [{ name: 'old', aliases: ['new'] }]],
+  [[`${keys.sends}stamp/old/1`], [{ name: 'old', aliases: ['new'] }]],
+  [
+    [`${keys.calls}new/1`, `${keys.retries}old/1`],
+    [{ name: 'new' }, { name: 'old' }],
+  ],
+])('equal results under two names are one event for each request in %j', (requests, expected) => {
+  const results = ['new', 'old'].map((name) => change(keys.result(name, '1'), undefined, { value: 5 }));
+  expect(eventsOf(keys, 1, [...results, ...requests.map((key) => change(key, {}, undefined))])).toMatchObject(expected);
 });
 
 test('an error has its code and its causes', () => {

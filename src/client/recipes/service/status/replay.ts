@@ -25,6 +25,10 @@ const changeOf = ({ type, kv, prevKv }: Event): KeyChange => ({
   previous: prevKv?.value,
 });
 
+/** A compaction has removed the value that the event has replaced. */
+const lacksPrevious = ({ type, kv, prevKv }: Event): boolean =>
+  prevKv === undefined && (type === EventType.DELETE || (kv?.version ?? 0) > 1);
+
 /** Ends at a later event, or when progress notifications have covered the span. */
 async function* watchSpan(
   { connection, watches }: GroupAccess,
@@ -32,7 +36,8 @@ async function* watchSpan(
   { first, last }: Span,
   { isEtcd, timeoutMs }: ReplayOptions,
 ): AsyncGenerator<Replayed> {
-  const watcher = watches.prefix(prefix, { startRevision: first, prevKv: true });
+  // The events of the compaction's own revision are incomplete. A watch that begins one revision earlier is told of that compaction.
+  const watcher = watches.prefix(prefix, { startRevision: Math.max(1, first - 1), prevKv: true });
   const confirmations = isEtcd ? ETCD_CONFIRMATIONS : 1;
   let staleMs = 0;
   const ask = (): void => {
@@ -46,7 +51,10 @@ async function* watchSpan(
   try {
     for await (const batch of watcher) {
       for (const [revision, events] of Map.groupBy(batch.events, ({ kv }) => kv?.modRevision ?? 0))
-        if (revision <= last) yield { revision, changes: events.map(changeOf) };
+        if (revision >= first && revision <= last)
+          yield events.some(lacksPrevious)
+            ? { compactedRevision: revision }
+            : { revision, changes: events.map(changeOf) };
       const hasEvents = batch.events.length > 0;
       confirmed = !hasEvents && batch.revision >= last ? confirmed + 1 : 0;
       if (hasEvents ? batch.revision >= last : confirmed === confirmations) return;
