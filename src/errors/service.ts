@@ -58,7 +58,7 @@ export const serviceErrors = {
       `the group already has another service, with ${serviceNames.join(', ')}, on the worker ${quoted(worker)}: use another group, or keep one of those names if this is its next version`,
     ),
   harmfulDeploy: (obstacles: string): RpcError =>
-    new RpcError(Code.failedPrecondition, `this definition of the service cannot be served: ${obstacles}`),
+    new RpcError(Code.failedPrecondition, `this definition of the service is refused: ${obstacles}`),
   invalidRepeat: (rule: unknown): RpcError =>
     new RpcError(Code.failedPrecondition, `this worker finds no further tick for the timer's rule ${quoted(rule)}`),
   notConverted: (converted: number, failed: number, key: string, reason: string): RpcError =>

@@ -2,6 +2,8 @@
 
 import { SpaceReserve } from '../../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../../errors/service.js';
+import { messageOf } from '../../../base/callbacks.js';
+import { unwrap } from '../../../collection/decoded.js';
 import type { CallOptions } from '../../../connection/options.js';
 import { op, when } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
@@ -158,10 +160,34 @@ class Survey {
     }
     const stored = parsedOf(item);
     if (stored === undefined || !this.#addForm(subject, forms, stored, isChecked, example) || !isChecked) return;
-    const { error } = await codecOf(definition, keys, place, name).decode(id, kv.value);
-    const problem = `a value of ${quoted(name)} does not fit the schema: declare its conversion in "changes", or correct it`;
-    if (error !== undefined) this.obstacles.add(subject, problem, `${example}: ${error.message}`);
+    const codec = codecOf(definition, keys, place, name);
+    const { error } = await codec.decode(id, kv.value);
+    if (error !== undefined) {
+      const problem = `a value of ${quoted(name)} does not fit the schema: declare its "version" and conversion in "changes", or correct it`;
+      return this.obstacles.add(subject, problem, `${example}: ${error.message}`);
+    }
+    if (forms.oldestWritten === forms.version) return;
+    try {
+      unwrap(await codec.validate(id, forms.roundTripOf(codec.jsonOf(kv.value))));
+    } catch (cause) {
+      this.obstacles.add(
+        subject,
+        `"up" cannot read what "down" makes of a value of ${quoted(name)}`,
+        `${example}: ${messageOf(cause)}`,
+      );
+    }
   }
+}
+
+/** Throws FAILED_PRECONDITION if a running worker has no version in common with the definition. */
+export function refuseOtherVersions(definition: Definition, { manifest, workers }: Served): void {
+  const found = new Survey(definition, doubtsOf(manifest, definition), false);
+  for (const worker of workers) found.addWorker(worker);
+  refuse(found.obstacles.all);
+}
+
+function refuse(obstacles: readonly DeployFinding[]): void {
+  if (obstacles.length > 0) throw serviceErrors.harmfulDeploy(obstacles.map(({ message }) => message).join('; '));
 }
 
 /** Unless it `isWhole`, it reads the cells' keys only if there are doubts. */
@@ -213,8 +239,7 @@ export async function admitDefinition(access: GroupAccess, definition: Definitio
     const served = await readServed(access, { signal });
     // A worker of the previous version may restart during a rollout. It can do no harm that its running peers cannot.
     const hasPeer = served.workers.some(({ service }) => service.includes(labelOf(own)));
-    const { obstacles = [] } = hasPeer ? {} : await survey(access, definition, served, false, { signal });
-    if (obstacles.length > 0) throw serviceErrors.harmfulDeploy(obstacles.map(({ message }) => message).join('; '));
+    if (!hasPeer) refuse((await survey(access, definition, served, false, { signal })).obstacles);
     const { definition: key } = access.layout;
     const value = encodeWith(served.manifest, own);
     if (value === undefined) return;

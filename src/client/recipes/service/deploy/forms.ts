@@ -2,6 +2,7 @@
 //
 // Invariant: a reader gets a value of its own version, converted from an older one if need be, or an error. It never takes one for another.
 
+import { messageOf } from '../../../base/callbacks.js';
 import { jsonCopy } from '../../../base/storable.js';
 import type { StoredForm } from '../../../collection/codec.js';
 
@@ -64,6 +65,17 @@ export class Forms implements StoredForm {
     return jsonCopy(`the result of "${conversion}" for ${this.#subject}`, converted);
   }
 
+  #undo(version: number, former: unknown): void {
+    try {
+      this.#convert('up', version, former);
+    } catch (cause) {
+      throw new TypeError(
+        `"up" to version ${version} of ${this.#subject} fails for the result of "down": ${messageOf(cause)}`,
+        { cause },
+      );
+    }
+  }
+
   /** The newest form of `stored` that `open` can use. */
   usableOf(stored: unknown): Form | undefined {
     return formsOf(stored).findLast(({ version }) => version >= this.oldestRead && version <= this.version);
@@ -77,6 +89,17 @@ export class Forms implements StoredForm {
   /** Each `up`, with the version to which it converts. */
   get ups(): [version: number, up: unknown][] {
     return [...this.#steps.values()].flatMap(({ version, up }): [number, unknown][] => (up ? [[version, up]] : []));
+  }
+
+  /** The source text of all conversions. It is empty without any. */
+  get source(): string {
+    return [...this.#steps.values()].flatMap(({ up, down }) => [up, down].filter(Boolean)).join('\n');
+  }
+
+  /** The JSON that this version reads after the oldest one has rewritten a value. */
+  roundTripOf(json: string): string {
+    const [oldest] = formsOf(JSON.parse(this.sealText(json)));
+    return JSON.stringify(this.open(wrapped([oldest as Form])));
   }
 
   /** Says why `stored` has no usable form. */
@@ -102,7 +125,10 @@ export class Forms implements StoredForm {
     let [version, value] = [this.version, jsonCopy('input', own)];
     const forms: Form[] = [{ version, value }];
     while (version > this.oldestWritten) {
-      value = this.#convert('down', version--, value);
+      value = this.#convert('down', version, value);
+      // A `down` that `up` cannot undo would break the previous version.
+      if (value !== undefined) this.#undo(version, value);
+      version--;
       forms.unshift({ version, value });
     }
     return wrapped(forms);

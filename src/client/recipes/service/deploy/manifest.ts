@@ -24,6 +24,8 @@ interface DescribedCollection extends Described {
   readonly place: Place;
   /** It changes with the schema. A collection without validation has none. */
   readonly schema?: string | undefined;
+  /** It changes with each `up` and `down`. A collection without them has none. */
+  readonly conversions?: string | undefined;
 }
 
 export interface Description {
@@ -64,6 +66,8 @@ const described = (name: string, forms: Forms): Described => ({
   ups: Object.fromEntries(forms.ups.map(([version, up]) => [version, digestOf(String(up))])),
 });
 
+const conversionsOf = ({ source }: Forms): string | undefined => (source === '' ? undefined : digestOf(source));
+
 /** For a schema that cannot describe itself in JSON Schema, any change of a method counts. */
 function fingerprintOf(schema: Schema, { methodNames }: Definition): string | undefined {
   if (schema === typed()) return undefined;
@@ -82,6 +86,7 @@ export function describe(definition: Definition): Description {
       ...described(name, definition.forms.get(name) as Forms),
       place,
       schema: fingerprintOf(schema, definition),
+      conversions: conversionsOf(definition.forms.get(name) as Forms),
     }));
   return {
     methods: Array.from(definition.routes, ([name, { forms }]) => described(name, forms)).sort(byName),
@@ -125,7 +130,10 @@ const covers = (own: Described | undefined, other: Described): boolean =>
   own !== undefined && own.oldest <= other.oldest && own.newest >= other.newest;
 
 const differs = (kept: DescribedCollection, other: DescribedCollection): boolean =>
-  !covers(kept, other) || kept.place !== other.place || (kept.schema ?? other.schema) !== other.schema;
+  !covers(kept, other) ||
+  kept.place !== other.place ||
+  (kept.schema ?? other.schema) !== other.schema ||
+  (kept.conversions ?? other.conversions) !== other.conversions;
 
 /** A rollback hides no collection that only a later version has had. One that returns may find the values of any earlier version. */
 function lostCollections({ served }: Manifest, own: Description, dropped: ReadonlySet<string>): Described[] {
