@@ -134,6 +134,32 @@ it('shows when the changes are no longer needed, and serves without them only th
     await expect(old.serve()).rejects.toMatchObject(refusal('without "down"'));
   }));
 
+it('refuses a `down` that `up` cannot undo, and repairs what a mistaken one has stored', () =>
+  inScene(async ({ client }) => {
+    const withDown = (down?: (parcel: z.infer<typeof Parcel2>) => unknown) =>
+      client.ownership.group('couriers').service({
+        state: { parcels: Parcel2 },
+        stored: { counts: typed<number>() },
+        methods: {
+          offer: ({ parcels }, id: string) => parcels.put(id, { status: 'offered', metres: 3_000, isUrgent: true }),
+          expire(): void {},
+        },
+        changes: { collections: { parcels: { ...CHANGES.declared.collections.parcels, down } } },
+      });
+    const [old, right] = [first(client), withDown(CHANGES.declared.collections.parcels.down)];
+    const oldWorker = await old.serve();
+    await old.at('a').offer('p1');
+    await expect(withDown(({ status }) => ({ status })).serve()).rejects.toMatchObject(refusal('what "down" makes'));
+    await expect(withDown().convertAll()).rejects.toMatchObject(refusal('a running worker has version 1'));
+
+    const mistaken = withDown(({ status, metres }) => ({ status, km: metres }));
+    await mistaken.serve();
+    await oldWorker.close();
+    await mistaken.at('a').offer('p1');
+    expect(await old.at('a').km('p1')).toBe(3_000);
+    expect([await right.convertAll(), await right.convertAll(), await old.at('a').km('p1')]).toEqual([1, 0, 3]);
+  }));
+
 it('lets a chosen ID take effect once, whichever versions repeat it', () =>
   inScene(async ({ client }) => {
     const [old, next, last] = [first(client), second(client), second(client, 'removed')];

@@ -120,6 +120,13 @@ export const finish = onRecipe(async (target) => {
   (await target.context.printer()).report({ header: undefined, title: 'result', records, picture });
 });
 
+/** The newest shape of a value that is stored in several. */
+function newestText(value: Uint8Array): string {
+  const stored = objectOf(value);
+  const newest = formsOf(stored).at(-1)?.value;
+  return newest === stored || newest === undefined ? utf8(value) : JSON.stringify(newest);
+}
+
 export const state = onRecipe(async (target) => {
   const { context, client, rest } = target;
   const cell = cellOf(target);
@@ -130,7 +137,7 @@ export const state = onRecipe(async (target) => {
       for await (const { key, value } of client.kv.scan(keys[kind] + (only === undefined ? '' : `${only}/`))) {
         const [collection, id] = splitName(textAfter(keys[kind], key));
         // The key without an ID only marks deletions.
-        if (id !== '') yield Object.entries({ collection, kind, id, value: utf8(value) });
+        if (id !== '') yield Object.entries({ collection, kind, id, value: newestText(value) });
       }
   }
   const records = await limited(context, values());

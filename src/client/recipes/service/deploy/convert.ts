@@ -15,8 +15,8 @@ import { utf8 } from '../../shared/reader.js';
 import { codecOf, type Definition } from '../definition.js';
 import { itemsOf, type StoredValue, type StoredWork } from '../stored/items.js';
 import { encodeSend } from '../stored/sends.js';
-import { parsedOf, readServed, type Served } from './check.js';
-import { formsOf } from './forms.js';
+import { parsedOf, readServed, refuseOtherVersions, type Served } from './check.js';
+import { type Forms, formsOf } from './forms.js';
 import type { Description } from './manifest.js';
 import { routeOf, updated } from './routes.js';
 import { type Published, writtenBy } from './running.js';
@@ -24,6 +24,9 @@ import { type Published, writtenBy } from './running.js';
 /** A request takes no more keys beyond this size. The default limit of a request is 1.5 MiB. */
 const REQUEST_BYTES_MAX = 256 * 1024;
 const VALUE_BYTES_MAX = 1.4 * 2 ** 20;
+
+const hasLaterForm = (forms: Forms, stored: unknown): boolean =>
+  formsOf(stored).some(({ version }) => version > forms.version);
 
 class Converter {
   readonly #definition: Definition;
@@ -38,8 +41,7 @@ class Converter {
   #hasLeftOver(one: Pick<Published, 'name' | 'labels' | 'forms'>, kind: keyof Description, stored: unknown): boolean {
     const { forms } = one;
     const { manifest, workers } = this.#served;
-    if (forms.usableOf(stored) === undefined || !formsOf(stored).some(({ version }) => version > forms.version))
-      return false;
+    if (forms.usableOf(stored) === undefined || !hasLaterForm(forms, stored)) return false;
     const latest = manifest.served[0]?.[kind].find(({ name }) => name === one.name);
     return (
       latest?.newest === forms.version && workers.every((worker) => (writtenBy(worker, one)?.[1] ?? 1) <= forms.version)
@@ -58,15 +60,17 @@ class Converter {
     const forms = this.#definition[place].has(collection) ? this.#definition.forms.get(collection) : undefined;
     const stored = forms && parsedOf(item);
     if (forms === undefined || stored === undefined) return undefined;
-    if (
-      !forms.isOlder(stored) &&
-      !this.#hasLeftOver({ name: collection, labels: [collection], forms }, 'collections', stored)
-    )
-      return undefined;
+    const isRewritable = hasLaterForm(forms, stored)
+      ? this.#hasLeftOver({ name: collection, labels: [collection], forms }, 'collections', stored)
+      : forms.version > 1;
+    if (!isRewritable) return undefined;
     const json = forms.openText(utf8(kv.value));
+    // This also replaces what a mistaken `down` has written.
+    const value = Buffer.from(forms.sealText(json));
+    if (value.equals(kv.value)) return undefined;
     // Without `down`, the result replaces the only copy.
     unwrap(await codecOf(this.#definition, keys, place, collection).validate(id, json));
-    return Buffer.from(forms.sealText(json));
+    return value;
   }
 
   /** A send that waits for its first attempt would lose its place. It runs soon anyway. */
@@ -94,6 +98,7 @@ const rewrite = ({ key, modRevision, lease }: KeyValue, value: Uint8Array): Requ
 export async function convertAll(access: GroupAccess, definition: Definition, options: CallOptions): Promise<number> {
   let [count, bytes, lane] = [0, 0, ''];
   const served = await readServed(access, options);
+  refuseOtherVersions(definition, served);
   const converter = new Converter(definition, served);
   const compare = [when.modRevision(access.layout.definition, '=', served.manifest.revision)];
   const left = { count: 0, key: '', reason: '' };

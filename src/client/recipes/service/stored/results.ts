@@ -91,7 +91,7 @@ export const encodeValue = (value: unknown): Uint8Array =>
   Buffer.from(JSON.stringify({ value: storable('result', value) }));
 
 /** The innermost frames of an error of the program. */
-function framesOf(thrown: unknown): string | undefined {
+export function framesOf(thrown: unknown): string | undefined {
   const stack = propertyOf(thrown, 'stack');
   if (typeof stack !== 'string' || thrown instanceof MethodError) return undefined;
   const start = stack.search(/^ +at /m);
