@@ -63,6 +63,7 @@ export class Process {
   readonly #records: Records;
   readonly #client: Client;
   readonly #startedMs: number;
+  #hasReadFormat = false;
 
   constructor(scene: Scene, records: Records) {
     this.#scene = scene;
@@ -218,6 +219,7 @@ export class Process {
         : target.act(inputOf(start), { ...limit, ...(id !== undefined && { id }) });
       call.run = runs.get((await result) as number);
       call.outcome = 'returned';
+      this.#hasReadFormat ||= !isDirect;
       scene.expect(kind === 'send' || call.run !== undefined, `call ${start} has returned what no method has`);
       scene.operations++;
     } catch (error) {
@@ -251,8 +253,9 @@ export class Process {
     if (error.code === Code.resourceExhausted) return this.#records.mayBeFull;
     if (error.code === Code.notFound || error.code === Code.invalidArgument)
       return this.#records.calls.values().some((other) => other.task.kind === 'refused' && hasSameId(other, call));
-    // Only a stored call can be withdrawn.
-    if (outcome === 'unknown' && kind === 'call' && !isDirect && !hasFaults) return false;
+    // Only a stored call can be withdrawn. A chosen ID cannot be looked up until the process has read the service's format.
+    const mayLackFormat = call.id !== undefined && isImpatient && !this.#hasReadFormat;
+    if (outcome === 'unknown' && kind === 'call' && !isDirect && !hasFaults && !mayLackFormat) return false;
     if (error.code === Code.canceled) return isImpatient;
     if (error.code === Code.deadlineExceeded) return isImpatient || hasFaults;
     if (error.code === Code.unavailable) return isDirect || hasFaults;
