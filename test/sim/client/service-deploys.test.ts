@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { type Client, Code, type Service, typed } from '../../../src/client/index.js';
+import { type Client, Code, type MethodContext, type Service, typed } from '../../../src/client/index.js';
 import { collect, inScene } from './recipe-scene.js';
 
 const OFFER_MS = 20_000;
@@ -157,7 +157,45 @@ it('refuses a `down` that `up` cannot undo, and repairs what a mistaken one has 
     await oldWorker.close();
     await mistaken.at('a').offer('p1');
     expect(await old.at('a').km('p1')).toBe(3_000);
+    await right.serve();
     expect([await right.convertAll(), await right.convertAll(), await old.at('a').km('p1')]).toEqual([1, 0, 3]);
+    await expect(mistaken.convertAll()).rejects.toMatchObject(refusal('is not the one that is served'));
+    expect(await old.at('a').km('p1')).toBe(3);
+  }));
+
+it("repairs the former shape of a timer's input, and keeps a method's `down` while older workers run", () =>
+  inScene(async ({ client, sleep }) => {
+    const seen: number[] = [];
+    const methods = {
+      note: (_: unknown, n: number) => void seen.push(n),
+      plan: ({ timers }: MethodContext, n: number): void => timers.set('t', OFFER_MS, methods.note, n),
+    };
+    const group = client.ownership.group('notes');
+    const withDown = (down?: (n: number) => number) =>
+      group.service({ methods, changes: { methods: { note: { version: 2, up: (n: number) => n * 10, down } } } });
+    const [old, mistaken, right] = [group.service({ methods }), withDown((n) => n), withDown((n) => n / 10)];
+    const [oldWorker, mistakenWorker] = [await old.serve(), await mistaken.serve()];
+    await expect(withDown().serve()).rejects.toMatchObject(refusal('a running worker has version 1'));
+    await oldWorker.close();
+    await mistaken.at('a').plan(70);
+    const rightWorker = await right.serve();
+    expect([await right.convertAll(), await right.convertAll()]).toEqual([1, 0]);
+    await old.serve();
+    await Promise.all([mistakenWorker.close(), rightWorker.close()]);
+    await sleep(OFFER_MS + 100);
+    expect(seen).toEqual([7]);
+  }));
+
+it('compares a definition with the running one, although an old worker was the last to start', () =>
+  inScene(async ({ client }) => {
+    const group = client.ownership.group('notes');
+    const methods = { nothing: () => {} };
+    const [old, next] = [group.service({ methods }), group.service({ state: { notes: typed<string>() }, methods })];
+    const workers = [await old.serve(), await next.serve(), await old.serve()];
+    await Promise.all([workers[0]?.close(), workers[2]?.close()]);
+    await next.collections('a').notes.put('1', 'kept');
+    const third = group.service({ methods: { ...methods, more: () => {} } });
+    await expect(third.serve()).rejects.toMatchObject(refusal('which would be hidden'));
   }));
 
 it('lets a chosen ID take effect once, whichever versions repeat it', () =>
@@ -193,9 +231,9 @@ it('refuses a version that returns with another meaning, until its abandoned sha
     await using _ = await km.serve();
     for (const one of [metres, km, metres]) await (await one.serve()).close();
     await metres.collections('a').lengths.put('1', 2_000);
-    // Version 2 is still the latest, although none of its workers runs.
+    const canary = await metres.serve();
     expect(await km.convertAll()).toBe(0);
-    await km.serve();
+    await canary.close();
     await expect(cm.serve()).rejects.toMatchObject(refusal('of a definition that was rolled back'));
     expect(await km.convertAll()).toBe(1);
     await cm.serve();

@@ -11,7 +11,7 @@
 //   NAME/.group/drained/WORKER            drains the workers with this name, which is percent-encoded
 //   NAME/.group/plan                      rewritten with every change of the assignments
 //   NAME/.group/format                    exists if the group has a service, whose lanes are then its resources
-//   NAME/.group/definition                describes the service that was served last
+//   NAME/.group/definition                describes the definitions that were served last
 //   NAME/.group/former/METHOD/VERSION     a caller has recently used this former name or input, under a lease
 //   NAME/RESOURCE/owner                   the owner's name, under its lease; the create revision is the fencing token
 // With the routing rule `NAME/ +1`, the group's keys share one partition, and each owner key shares one with the other

@@ -243,8 +243,10 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
 
   /**
    * Rewrites the values, timers and failed sends that have only a former name or shape, or that of a version which was rolled back.
-   * Resolves to their number. If a conversion fails, it does the others, and then rejects with FAILED_PRECONDITION. It is safe beside
-   * running workers, and to repeat. `timeoutMs` applies to each request.
+   * The definition that is served also renews their former shapes with its `down`, or removes them if it has none. Resolves to their number.
+   *
+   * It rejects with FAILED_PRECONDITION if a running worker could not read them, or after the others if a conversion fails, and with
+   * ABORTED if another definition is served meanwhile. It is safe to repeat. `timeoutMs` applies to each request.
    */
   async convertAll(options: CallOptions = {}): Promise<number> {
     await this.#begin(options);

@@ -12,7 +12,15 @@ import { utf8 } from '../../shared/reader.js';
 import { codecOf, type Definition } from '../definition.js';
 import { itemsOf, type StoredValue, type StoredWork } from '../stored/items.js';
 import type { Forms } from './forms.js';
-import { type Doubts, describe, doubtsOf, encodeWith, type Manifest, readManifest } from './manifest.js';
+import {
+  type Description,
+  type Doubts,
+  describe,
+  doubtsOf,
+  encodeWith,
+  type History,
+  readManifest,
+} from './manifest.js';
 import { aliasesOf, routeOf } from './routes.js';
 import { labelOf, publishedOf, type RunningWorker, readFormerUses, readWorkers, writtenBy } from './running.js';
 
@@ -214,13 +222,19 @@ async function survey(
 }
 
 export interface Served {
-  readonly manifest: Manifest;
+  readonly manifest: History;
   readonly workers: readonly RunningWorker[];
+}
+
+function isRunning(description: Description, workers: readonly RunningWorker[]): boolean {
+  const label = labelOf(description);
+  return workers.some(({ service }) => service.includes(label));
 }
 
 export async function readServed(access: GroupAccess, options: CallOptions): Promise<Served> {
   const [manifest, workers] = await Promise.all([readManifest(access, options), readWorkers(access, options)]);
-  return { manifest, workers };
+  const running = manifest.served.filter((one) => isRunning(one, workers));
+  return { manifest: { ...manifest, inUse: running.length > 0 ? running : manifest.served.slice(0, 1) }, workers };
 }
 
 /** See `Service.checkDeploy`. */
@@ -238,8 +252,8 @@ export async function admitDefinition(access: GroupAccess, definition: Definitio
   for (;;) {
     const served = await readServed(access, { signal });
     // A worker of the previous version may restart during a rollout. It can do no harm that its running peers cannot.
-    const hasPeer = served.workers.some(({ service }) => service.includes(labelOf(own)));
-    if (!hasPeer) refuse((await survey(access, definition, served, false, { signal })).obstacles);
+    if (!isRunning(own, served.workers))
+      refuse((await survey(access, definition, served, false, { signal })).obstacles);
     const { definition: key } = access.layout;
     const value = encodeWith(served.manifest, own);
     if (value === undefined) return;

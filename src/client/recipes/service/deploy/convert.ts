@@ -17,7 +17,7 @@ import { itemsOf, type StoredValue, type StoredWork } from '../stored/items.js';
 import { encodeSend } from '../stored/sends.js';
 import { parsedOf, readServed, refuseOtherVersions, type Served } from './check.js';
 import { type Forms, formsOf } from './forms.js';
-import type { Description } from './manifest.js';
+import { conversionsOf, type Description, newestInUse } from './manifest.js';
 import { routeOf, updated } from './routes.js';
 import { type Published, writtenBy } from './running.js';
 
@@ -37,15 +37,22 @@ class Converter {
     this.#served = served;
   }
 
-  /** Whether `stored` has a form of a later version, which neither a worker nor the latest definition has any more. */
+  /** Whether `stored` has a form of a later version, which is no longer in use. */
   #hasLeftOver(one: Pick<Published, 'name' | 'labels' | 'forms'>, kind: keyof Description, stored: unknown): boolean {
     const { forms } = one;
     const { manifest, workers } = this.#served;
     if (forms.usableOf(stored) === undefined || !hasLaterForm(forms, stored)) return false;
-    const latest = manifest.served[0]?.[kind].find(({ name }) => name === one.name);
+    const latest = newestInUse(manifest, kind, one.name);
     return (
       latest?.newest === forms.version && workers.every((worker) => (writtenBy(worker, one)?.[1] ?? 1) <= forms.version)
     );
+  }
+
+  /** Only the conversions that are served may replace the former shapes. Those of a stale program may be the mistaken ones. */
+  #requireServed(kind: keyof Description, name: string, forms: Forms): void {
+    const latest = newestInUse(this.#served.manifest, kind, name);
+    if (latest?.newest !== forms.version || latest.conversions !== conversionsOf(forms))
+      throw new Error('its former shapes come from another "down", and this definition is not the one that is served');
   }
 
   /** Resolves to undefined if the key stays as it is, and rejects if its conversion fails. */
@@ -60,16 +67,19 @@ class Converter {
     const forms = this.#definition[place].has(collection) ? this.#definition.forms.get(collection) : undefined;
     const stored = forms && parsedOf(item);
     if (forms === undefined || stored === undefined) return undefined;
-    const isRewritable = hasLaterForm(forms, stored)
+    const hasLater = hasLaterForm(forms, stored);
+    const isRewritable = hasLater
       ? this.#hasLeftOver({ name: collection, labels: [collection], forms }, 'collections', stored)
-      : forms.version > 1;
+      : forms.version > 1 && forms.usableOf(stored) !== undefined;
     if (!isRewritable) return undefined;
     const json = forms.openText(utf8(kv.value));
     // This also replaces what a mistaken `down` has written.
     const value = Buffer.from(forms.sealText(json));
     if (value.equals(kv.value)) return undefined;
-    // Without `down`, the result replaces the only copy.
-    unwrap(await codecOf(this.#definition, keys, place, collection).validate(id, json));
+    if (!hasLater && !forms.isOlder(stored)) this.#requireServed('collections', collection, forms);
+    // The result may replace the only copy, and the previous version reads what `down` makes of it.
+    const codec = codecOf(this.#definition, keys, place, collection);
+    for (const text of new Set([json, forms.roundTripOf(json)])) unwrap(await codec.validate(id, text));
     return value;
   }
 
@@ -82,6 +92,13 @@ class Converter {
     const next = updated(routes, method, record) ?? record;
     if (this.#hasLeftOver({ name: route.name, labels: names.map((name) => `${name}()`), forms }, 'methods', next.input))
       return encodeSend({ ...next, input: forms.seal(forms.open(next.input)) });
+    if (forms.version > 1 && !hasLaterForm(forms, next.input) && forms.usableOf(next.input) !== undefined) {
+      const input = forms.seal(forms.open(next.input));
+      if (JSON.stringify(input) !== JSON.stringify(next.input)) {
+        this.#requireServed('methods', route.name, forms);
+        return encodeSend({ ...next, input });
+      }
+    }
     return next === record ? undefined : encodeSend(next);
   }
 }

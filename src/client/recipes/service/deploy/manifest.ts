@@ -1,5 +1,5 @@
 // The descriptions of the definitions that workers have begun to serve. The next definition needs to look at the stored keys only
-// where it understands less than the latest, so a restart reads none and is never refused for them.
+// where it understands less than the latest or a running one, so a restart reads none and is never refused for them.
 
 import { hash } from 'node:crypto';
 import { type Schema, typed } from '../../../collection/codec.js';
@@ -18,14 +18,14 @@ export interface Described {
   readonly newest: number;
   /** A digest of each `up`, by the version to which it converts. */
   readonly ups: Readonly<Record<number, string>>;
+  /** It changes with each `up` and `down`. A name without them has none. */
+  readonly conversions?: string | undefined;
 }
 
 interface DescribedCollection extends Described {
   readonly place: Place;
   /** It changes with the schema. A collection without validation has none. */
   readonly schema?: string | undefined;
-  /** It changes with each `up` and `down`. A collection without them has none. */
-  readonly conversions?: string | undefined;
 }
 
 export interface Description {
@@ -39,6 +39,12 @@ export interface Manifest {
   readonly served: readonly Description[];
   /** That of its key. */
   readonly revision: number;
+}
+
+/** A manifest, with what the running workers say about it. */
+export interface History extends Manifest {
+  /** The descriptions of the running workers, in the order of `served`. Without workers, it has the latest. */
+  readonly inUse: readonly Description[];
 }
 
 type ByKind<T> = Readonly<Record<keyof Description, T>>;
@@ -59,14 +65,15 @@ export const digestOf = (value: unknown): string =>
 
 const byName = (a: Described, b: Described): number => (a.name < b.name ? -1 : 1);
 
+export const conversionsOf = ({ source }: Forms): string | undefined => (source === '' ? undefined : digestOf(source));
+
 const described = (name: string, forms: Forms): Described => ({
   name,
   oldest: forms.oldestRead,
   newest: forms.version,
   ups: Object.fromEntries(forms.ups.map(([version, up]) => [version, digestOf(String(up))])),
+  conversions: conversionsOf(forms),
 });
-
-const conversionsOf = ({ source }: Forms): string | undefined => (source === '' ? undefined : digestOf(source));
 
 /** For a schema that cannot describe itself in JSON Schema, any change of a method counts. */
 function fingerprintOf(schema: Schema, { methodNames }: Definition): string | undefined {
@@ -86,7 +93,6 @@ export function describe(definition: Definition): Description {
       ...described(name, definition.forms.get(name) as Forms),
       place,
       schema: fingerprintOf(schema, definition),
-      conversions: conversionsOf(definition.forms.get(name) as Forms),
     }));
   return {
     methods: Array.from(definition.routes, ([name, { forms }]) => described(name, forms)).sort(byName),
@@ -135,22 +141,32 @@ const differs = (kept: DescribedCollection, other: DescribedCollection): boolean
   (kept.schema ?? other.schema) !== other.schema ||
   (kept.conversions ?? other.conversions) !== other.conversions;
 
+/** After the restart of an old worker during a rollout, the latest description is not the newest that runs. */
+const predecessorsOf = ({ served, inUse }: History): Description[] => [...served.slice(0, 1), ...inUse];
+
 /** A rollback hides no collection that only a later version has had. One that returns may find the values of any earlier version. */
-function lostCollections({ served }: Manifest, own: Description, dropped: ReadonlySet<string>): Described[] {
-  const [latest, ...earlier] = served;
-  const isRollback = earlier.some((one) => shapeOf(one) === shapeOf(own));
-  const gone = latest?.collections.filter((one) => !named(own.collections, one) && !dropped.has(one.name)) ?? [];
+function lostCollections(history: History, own: Description, dropped: ReadonlySet<string>): Described[] {
+  const { served, inUse } = history;
+  const isRollback = served.some((one) => shapeOf(one) === shapeOf(own));
+  const gone = predecessorsOf(history)
+    .flatMap(({ collections }) => collections)
+    .filter((one) => !named(own.collections, one) && !dropped.has(one.name));
   const changed = own.collections.filter((kept) => {
-    const [other] = served.flatMap(({ collections }) => named(collections, kept) ?? []);
-    return other !== undefined && differs(kept, other);
+    const namesakesIn = (all: readonly Description[]) =>
+      all.flatMap(({ collections }) => named(collections, kept) ?? []);
+    return [...namesakesIn(served).slice(0, 1), ...namesakesIn(inUse)].some((other) => differs(kept, other));
   });
   return isRollback ? changed : [...gone, ...changed];
 }
 
-/** A version that the latest definition has keeps its meaning, even if its `up` is corrected. */
-function reusedVersions(history: readonly (readonly Described[])[], own: Described): number[] {
-  const others = history.flatMap((all) => named(all, own) ?? []);
-  const inUse = named(history[0], own)?.newest ?? 1;
+/** The newest version of a name that is in use. Of several descriptions with that version, it is the latest. */
+export const newestInUse = ({ inUse }: History, kind: keyof Description, name: string): Described | undefined =>
+  inUse.flatMap((one) => one[kind].filter((other) => other.name === name)).toSorted((a, b) => b.newest - a.newest)[0];
+
+/** A version that is in use keeps its meaning, even if its `up` is corrected. */
+function reusedVersions(history: History, kind: keyof Description, own: Described): number[] {
+  const others = history.served.flatMap((one) => named<Described>(one[kind], own) ?? []);
+  const inUse = newestInUse(history, kind, own.name)?.newest ?? 1;
   return Object.keys(own.ups)
     .map(Number)
     .filter((version) => {
@@ -159,18 +175,18 @@ function reusedVersions(history: readonly (readonly Described[])[], own: Describ
     });
 }
 
-export function doubtsOf(manifest: Manifest, definition: Definition): Doubts {
+export function doubtsOf(history: History, definition: Definition): Doubts {
   const own = describe(definition);
-  const namesOf = (all: readonly Described[] = []): Set<string> => new Set(all.map(({ name }) => name));
+  const namesOf = (all: readonly Described[]): Set<string> => new Set(all.map(({ name }) => name));
   const reusedIn = (kind: keyof Description): Map<string, number[]> => {
-    const history = manifest.served.map((one) => one[kind]);
-    const all = own[kind].map((one): [string, number[]] => [one.name, reusedVersions(history, one)]);
+    const all = own[kind].map((one): [string, number[]] => [one.name, reusedVersions(history, kind, one)]);
     return new Map(all.filter(([, versions]) => versions.length > 0));
   };
+  const formerMethods = predecessorsOf(history).flatMap(({ methods }) => methods);
   return {
     lost: {
-      methods: namesOf(manifest.served[0]?.methods.filter((other) => !covers(named(own.methods, other), other))),
-      collections: namesOf(lostCollections(manifest, own, definition.dropped)),
+      methods: namesOf(formerMethods.filter((other) => !covers(named(own.methods, other), other))),
+      collections: namesOf(lostCollections(history, own, definition.dropped)),
     },
     reused: { methods: reusedIn('methods'), collections: reusedIn('collections') },
   };

@@ -2,6 +2,7 @@
 // It uses nothing of Node.js, so the dashboard can bundle it.
 
 import { parsed, textAfter, utf8 } from '../../shared/reader.js';
+import { formsOf } from '../deploy/forms.js';
 import { type CellKeys, splitName } from '../stored/keys.js';
 import type { Result } from '../stored/results.js';
 import type { SendRecord } from '../stored/sends.js';
@@ -134,7 +135,10 @@ function isConversion({ value, previous }: KeyChange): boolean {
   if (after === undefined || before === undefined) return false;
   const fields = new Set([...Object.keys(after), ...Object.keys(before)] as (keyof SendRecord)[]);
   const changed = [...fields].filter((field) => JSON.stringify(after[field]) !== JSON.stringify(before[field]));
-  return changed.length > 0 && changed.every((field) => field === 'input' || field === 'aliases');
+  if (changed.length === 0 || !changed.every((field) => field === 'input' || field === 'aliases')) return false;
+  // A method that sets a timer again may change only its input, too. A conversion adds or removes a version, or keeps the newest form.
+  const [now, then] = [formsOf(after.input).at(-1), formsOf(before.input).at(-1)];
+  return now?.version !== then?.version || JSON.stringify(now) === JSON.stringify(then);
 }
 
 /** `isPut` says whether the same commit puts a key. */

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { Layout } from '../../ownership/layout.js';
+import { wrapped } from '../deploy/forms.js';
 import { keysOf } from '../stored/keys.js';
 import { eventsOf, type KeyChange, withTime } from './events.js';
 import { type HistoryReader, readHistory } from './history.js';
@@ -31,7 +32,17 @@ test.each<[string, KeyChange[]]>([
   ['send rescheduled', [change(retry, undefined, at(NOW_MS))]],
   ['send ended', [change(retry, failed(NOW_MS, 1), undefined)]],
   ['send cancelled', [change(retry, failed(130_000, 1), undefined)]],
-  ['converted', [change(timer, at(NOW_MS, { order: 1, input: 1 }), at(NOW_MS, { order: 1, input: [1] }))]],
+  [
+    'converted',
+    [
+      change(
+        timer,
+        at(NOW_MS, { order: 1, input: 1 }),
+        at(NOW_MS, { order: 1, input: wrapped([{ version: 2, value: [1] }]) }),
+      ),
+    ],
+  ],
+  ['timer set again', [change(timer, at(NOW_MS, { order: 1, input: 1 }), at(NOW_MS, { order: 1, input: 2 }))]],
   ['timer set again', [change(timer, at(NOW_MS, { order: 1, input: 1 }), at(NOW_MS, { order: 2, input: 2 }))]],
   ['converted', [change(retry, failed(130_000, 1), { ...failed(130_000, 1), aliases: ['n'] })]],
   ['converted', [change(deadTimer, failed(0, 12), { ...failed(0, 12), aliases: ['n'] })]],
