@@ -70,20 +70,22 @@ describe('the library', () => {
         [`${keysOf('a').state}values/v`, DEAD],
       ]);
       const all = await collect(service.sends('a'));
-      expect(all).toEqual([
-        { id: 'sends/note/x/1', kind: 'send', state: 'pending', method: 'note', input: { n: 1 }, failures: 0 },
-        {
-          id: 'sends/note/y',
-          kind: 'send',
-          state: 'retrying',
-          method: 'note',
-          input: 2,
-          dueMs: 7,
-          failures: 3,
-          error: 'busy',
-        },
-        { id: 'timers/t/1', kind: 'timer', state: 'failed', method: 'note', input: 3, failures: 12, error: 'broken' },
-      ]);
+      expect(all).toEqual(
+        [
+          { id: 'sends/note/x/1', kind: 'send', state: 'pending', method: 'note', input: { n: 1 }, failures: 0 },
+          {
+            id: 'sends/note/y',
+            kind: 'send',
+            state: 'retrying',
+            method: 'note',
+            input: 2,
+            dueMs: 7,
+            failures: 3,
+            error: 'busy',
+          },
+          { id: 'timers/t/1', kind: 'timer', state: 'failed', method: 'note', input: 3, failures: 12, error: 'broken' },
+        ].map((one) => ({ cell: 'a', ...one })),
+      );
       expect(await collect(service.deadLetters('a'))).toEqual(all.slice(2));
       for (const id of ['sends/note/x/1', 'sends/note/y', 'timers/missing', 'state/values/v'])
         expect([await service.requeue('a', id), await service.discard('a', id)]).toEqual([false, false]);
