@@ -304,6 +304,9 @@ describe('the failure of a timer', () => {
         .client('reduced')
         .ownership.group('journal')
         .service({ state: { notes: typed<unknown>(), counts: typed<number>() }, methods: { count: () => 7 } });
+      await expect(reduced.serve(QUIET)).rejects.toThrow('waits for the missing method "note"');
+      // A service of 0.6.0 has no stored definition to compare with.
+      await client.kv.delete('journal/.group/definition');
       const without = await reduced.serve(QUIET);
       await sleep(4_000);
       expect(await cell.count()).toBe(7);
