@@ -47,6 +47,7 @@ const TESTED: readonly (readonly [flag: string, file: string, text?: string])[] 
   ['partition balance --replication-factor', KVCTL],
   ['queue dead --limit', KVCTL],
   ['saga list --limit', KVCTL],
+  ['service cells --limit', KVCTL],
   ['service dead --limit', KVCTL],
   ['service history --limit', KVCTL],
   ['service sends --limit', KVCTL],

@@ -164,6 +164,8 @@ test('--limit=0 prints all', async () => {
     expect((await json(`service ${folder} service cell --limit=0`))[folder]).toHaveLength(IDS.length);
   }
   expect((await json('service dead service cell --limit=0')).dead_letters).toHaveLength(2 * IDS.length);
+  await Promise.all(IDS.map((id) => client.kv.put(`${cellKeys('many', id).state}name/1`, '{}')));
+  expect((await json('service cells many --limit=0')).cells).toHaveLength(IDS.length);
   expect((await json('queue dead queue --limit=0')).dead_letters).toHaveLength(1);
 });
 

@@ -84,6 +84,14 @@ const QUEUES: readonly Scenario[] = [
       if (sent.size > 0) expect(sent.size + left, 'no job is lost').toBeGreaterThanOrEqual(2);
     },
   }),
+  inRounds('docs/reference/queues.md#failing-for-good', {
+    async check(round) {
+      const invoices = round.keys.queue.open('invoices');
+      const [sent, counts] = [printed(round).length, await invoices.counts()];
+      expect(await Array.fromAsync(invoices.deadLetters()), 'a valid address never fails for good').toEqual([]);
+      if (round.finished.length > 0) expect(sent + jobsIn(counts), 'no job is lost').toBeGreaterThanOrEqual(1);
+    },
+  }),
   {
     program: `${RECIPES}/queue.md#work-queue`,
     async run(scene) {

@@ -29,6 +29,9 @@ export const WITHOUT_GUARANTEE: Readonly<Record<string, readonly string[]>> = {
     'docs/reference/server.md#start-a-member',
   ],
   'It makes one call of a service whose worker runs under faults.': ['docs/guide/getting-started.md#a-cell-service:3'],
+  'It only reads what a deploy would break. The library world runs deploys under faults.': [
+    'docs/reference/services.md#deploys',
+  ],
   'It does not use the store.': [
     'docs/guide/client.md#fencing',
     ...demo('car city kept-files map messages options page/city page/main place report ring rides screen'),
