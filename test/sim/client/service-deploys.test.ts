@@ -144,7 +144,9 @@ it('refuses a `down` that `up` cannot undo, and repairs what a mistaken one has 
           offer: ({ parcels }, id: string) => parcels.put(id, { status: 'offered', metres: 3_000, isUrgent: true }),
           expire(): void {},
         },
-        changes: { collections: { parcels: { ...CHANGES.declared.collections.parcels, down } } },
+        changes: {
+          collections: { parcels: { version: 2, up: CHANGES.declared.collections.parcels.up, ...(down && { down }) } },
+        },
       });
     const [old, right] = [first(client), withDown(CHANGES.declared.collections.parcels.down)];
     const oldWorker = await old.serve();
@@ -168,11 +170,15 @@ it("repairs the former shape of a timer's input, and keeps a method's `down` whi
     const seen: number[] = [];
     const methods = {
       note: (_: unknown, n: number) => void seen.push(n),
-      plan: ({ timers }: MethodContext, n: number): void => timers.set('t', OFFER_MS, methods.note, n),
+      plan: ({ timers }: MethodContext<Record<never, never>>, n: number): void =>
+        timers.set('t', OFFER_MS, methods.note, n),
     };
     const group = client.ownership.group('notes');
     const withDown = (down?: (n: number) => number) =>
-      group.service({ methods, changes: { methods: { note: { version: 2, up: (n: number) => n * 10, down } } } });
+      group.service({
+        methods,
+        changes: { methods: { note: { version: 2, up: (n: number) => n * 10, ...(down && { down }) } } },
+      });
     const [old, mistaken, right] = [group.service({ methods }), withDown((n) => n), withDown((n) => n / 10)];
     const [oldWorker, mistakenWorker] = [await old.serve(), await mistaken.serve()];
     await expect(withDown().serve()).rejects.toMatchObject(refusal('a running worker has version 1'));

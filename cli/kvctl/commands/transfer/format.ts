@@ -4,24 +4,10 @@ import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { Exit, ExitError } from '../../exit.js';
 import { escapeBytes, fromBytes, fromUtf8 } from '../../text.js';
 import { leaseText, textField } from '../history/change-lines.js';
+import type { Entry } from './entry.js';
 import { isSagaCounter } from './recipe-keys.js';
 
 const FORMAT = 1;
-
-/** A line with a key. */
-export interface Entry {
-  readonly line: number;
-  /** A byte string. */
-  readonly key: string;
-  readonly value: Uint8Array;
-  /** The revisions are those of the exported cluster, or 0. */
-  readonly createRevision: number;
-  readonly modRevision: number;
-  /** An export has it only for a key whose version a recipe reads. Otherwise it is 0. */
-  readonly version: number;
-  /** The lease's ID in hexadecimal, and the seconds that it had left. */
-  readonly lease: { readonly id: string; readonly ttl: number } | undefined;
-}
 
 export type Line =
   | { readonly type: 'export'; readonly prefix: string }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Layout } from '../../../../src/client/recipes/ownership/layout.js';
 import { keysOf } from '../../../../src/client/recipes/service/stored/keys.js';
 import { Spool } from '../history/undo/spool.js';
-import type { Entry } from './format.js';
+import type { Entry } from './entry.js';
 import { type Leased, makePlan } from './plan.js';
 import { recipeOf } from './recipe-keys.js';
 

@@ -3,7 +3,8 @@
 
 import type { Spool, Stored } from '../history/undo/spool.js';
 import { batchesOf } from './batches.js';
-import { badLine, type Entry, quoted } from './format.js';
+import type { Entry } from './entry.js';
+import { badLine, quoted } from './format.js';
 import {
   groupOf,
   obstacleOf,

@@ -2,7 +2,8 @@
 
 import { markedEncoding, NOT_TEXT } from '../../../../src/text-file.js';
 import { Exit, ExitError } from '../../exit.js';
-import { badLine, type Entry, parseLine, quoted } from './format.js';
+import type { Entry } from './entry.js';
+import { badLine, parseLine, quoted } from './format.js';
 
 const NEWLINE = 0x0a;
 /** Far above what a server stores, so that a file without line breaks cannot use up the memory. */

@@ -1,7 +1,8 @@
 // Refuses an import that would mix the keys of a service, a queue, a saga or an outbox with others, or let new jobs pass old ones.
 
 import { Exit, ExitError } from '../../exit.js';
-import { type Entry, quoted } from './format.js';
+import type { Entry } from './entry.js';
+import { quoted } from './format.js';
 import { type Recipe, revisionInId } from './recipe-keys.js';
 import type { Outcome, Target } from './target.js';
 

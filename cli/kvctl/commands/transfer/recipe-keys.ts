@@ -12,7 +12,7 @@ import { parsed } from '../../../../src/client/recipes/shared/reader.js';
 import { NUMBER_DIGITS } from '../../../../src/client/recipes/shared/sortable.js';
 import { ID, JOBS, UNIQUE } from '../../../../src/client/recipes/status/search.js';
 import { fromBytes } from '../../text.js';
-import type { Entry } from './format.js';
+import type { Entry } from './entry.js';
 
 /** The first group of each pattern is the recipe's name. */
 const shape = (rest: string): RegExp => new RegExp(`^(.+?)/(?:${rest})$`, 's');

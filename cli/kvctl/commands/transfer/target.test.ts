@@ -3,7 +3,7 @@ import { LeaseService } from '../../../../proto/gen/rpc.js';
 import { errors } from '../../../../src/errors.js';
 import type { Context } from '../../context.js';
 import { Exit, ExitError } from '../../exit.js';
-import type { Entry } from './format.js';
+import type { Entry } from './entry.js';
 import { Target } from './target.js';
 
 interface Request {

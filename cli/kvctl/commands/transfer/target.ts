@@ -11,7 +11,8 @@ import { Exit, ExitError } from '../../exit.js';
 import { keyRange } from '../../syntax/key-range.js';
 import { toBytes } from '../../text.js';
 import { rpcCause } from '../history/revision-at.js';
-import { type Entry, quoted } from './format.js';
+import type { Entry } from './entry.js';
+import { quoted } from './format.js';
 
 export const EXISTING = ['refuse', 'overwrite', 'keep'] as const;
 export type Existing = (typeof EXISTING)[number];

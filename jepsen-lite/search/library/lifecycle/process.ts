@@ -7,7 +7,6 @@ import { simEnvironment } from '../../../sim/environment.js';
 import { type Loss, losingResponses } from '../careless/lost-responses.js';
 import type { Scene } from '../scene.js';
 import { CRASHES_OWNER } from '../services/records.js';
-import type { Stage } from './stage.js';
 
 /** What a method throws on purpose. */
 export class PlannedFailure extends Error {}
@@ -25,6 +24,13 @@ export interface Program {
 
 export type Build = (process: Process) => Program;
 
+/** What a process needs of its `Stage`. */
+interface Surroundings {
+  readonly scene: Scene;
+  readonly memoryBytes: number | undefined;
+  readonly isCalm: boolean;
+}
+
 export class Process {
   readonly name: string;
   readonly machine: SimNode;
@@ -36,12 +42,12 @@ export class Process {
   pending = 0;
   hasEnded = false;
   readonly #ended = Promise.withResolvers<undefined>();
-  readonly #stage: Stage;
+  readonly #stage: Surroundings;
   readonly #scene: Scene;
   readonly #openSession: () => ReturnType<Scene['observer']['lease']['session']>;
   #worker: CellWorker | undefined;
 
-  constructor(stage: Stage, build: Build) {
+  constructor(stage: Surroundings, build: Build) {
     const { scene } = stage;
     this.#stage = stage;
     this.#scene = scene;
