@@ -2,8 +2,18 @@
 //
 //   node scripts/release/pack-client.mjs [FOLDER]      writes hexkeep-client-VERSION.tgz, by default into this folder
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { isBuiltin } from 'node:module';
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { createRequire, isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, posix, resolve } from 'node:path';
 import { readJson } from './baseline.mjs';
@@ -21,9 +31,9 @@ const COMMENT = /^\s*(?:\/\/|\/?\*).*$/gm;
 const UNUSED = /\.map$|(?<!\.d)\.ts$|[/\\](protobufjs[/\\]dist|dist[/\\]umd|tests|(README|CHANGELOG)[\w.-]*\.md)$/;
 /** The modules of the types that grpc-js has generated. Only its declarations import them. */
 const TYPES_ONLY = /[/\\]grpc-js[/\\]build[/\\]src[/\\]generated[/\\].*\.js$/;
-/** The library uses only `protobufjs/minimal.js`, which loads neither the extensions nor Google's definitions. */
 const PROTOBUF = 'node_modules/protobufjs';
-const PROTOBUF_UNUSED = [join(PROTOBUF, 'ext'), join(PROTOBUF, 'google')];
+/** The library's declarations do not import those of croner, and its third build is for browsers. */
+const CRONER_UNUSED = /[/\\]croner\.(d\.c?ts|umd\.js)$/;
 const SOURCE_MAP = /^\/\/# sourceMappingURL=.*$/m;
 
 const hexkeep = readJson('package.json');
@@ -41,6 +51,15 @@ function reachedFrom(entries) {
     }
   }
   return { files, packages: [...packages].sort() };
+}
+
+/** The library uses only `protobufjs/minimal.js`, which loads no extension, none of Google's definitions, and few of the modules. */
+function unusedOfProtobuf() {
+  const require = createRequire(import.meta.url);
+  require('protobufjs/minimal.js');
+  const modules = globSync(join(PROTOBUF, 'src', '**', '*.js'));
+  const unloaded = modules.filter((file) => !Object.hasOwn(require.cache, realpathSync(file)));
+  return [join(PROTOBUF, 'ext'), join(PROTOBUF, 'google'), ...unloaded];
 }
 
 function manifestOf(packages) {
@@ -91,14 +110,14 @@ function stage(folder) {
   write(SBOM, sbomOf(lock, listed));
   // proto-loader needs all of protobufjs, but has a copy of its own as long as it asks for another version.
   const isProtobufShared = [...graph].some(([path, loaded]) => path !== '' && loaded.includes(PROTOBUF));
-  const omitted = isProtobufShared ? [] : PROTOBUF_UNUSED;
+  const omitted = isProtobufShared ? [] : unusedOfProtobuf();
   for (const path of graph.keys()) {
     if (path === '') continue;
     const filter = (file) => {
       if (file.endsWith('.node')) throw new Error(`${NAME} must have no native code, but would contain ${file}`);
       if (omitted.includes(join(file))) return false;
       // The nested packages that it needs are in the graph themselves.
-      return basename(file) !== 'node_modules' && !UNUSED.test(file) && !TYPES_ONLY.test(file);
+      return basename(file) !== 'node_modules' && ![UNUSED, TYPES_ONLY, CRONER_UNUSED].some((one) => one.test(file));
     };
     cpSync(path, join(folder, path), { recursive: true, filter });
   }
