@@ -239,3 +239,14 @@ it('refuses invalid arguments', () =>
     expect(() => queue.enqueueIn(ended, 1)).toThrow('the attempt has ended');
     expect(await queue.counts()).toEqual(EMPTY);
   }));
+
+it('leaves the line after a claim that a method has begun', () =>
+  inScene(async ({ client, session }) => {
+    const claim = () => client.queue.open('q').claim(session, { timeoutMs: 200 });
+    const service = client.ownership.group('cells').service({
+      methods: { wait: () => claim().then(String, ({ code }: RpcError) => code) },
+    });
+    await using _ = await service.serve();
+    expect(await service.at('a').wait()).toBe(Code.deadlineExceeded);
+    expect((await client.kv.prefix('q/waiting/')).count).toBe(0);
+  }));

@@ -9,6 +9,7 @@ import { textOf } from '../../base/bytes.js';
 import { unlessAborted, waitForShared, whenAborted } from '../../base/cancellation.js';
 import { wallMs } from '../../base/environment.js';
 import { persistently } from '../../base/timing.js';
+import { inBackground } from '../../connection/direct-writes.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../kv/txn.js';
 import type { Session } from '../../lease/session.js';
@@ -293,6 +294,8 @@ export class Line {
 
   /** If this fails, the other workers remove the key as that of a stalled worker. */
   async #leave({ id }: Waiter): Promise<void> {
-    await this.#space.kv.delete(this.#space.key(WAITING, id), { timeoutMs: LEAVE_TIMEOUT_MS }).catch(() => {});
+    const space = this.#space;
+    // A method or a transaction that has begun to wait would refuse it as a direct write.
+    await inBackground(() => space.kv.delete(space.key(WAITING, id), { timeoutMs: LEAVE_TIMEOUT_MS })).catch(() => {});
   }
 }
