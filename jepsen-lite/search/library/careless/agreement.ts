@@ -74,10 +74,14 @@ export class Agreement {
     const [stored, effects] = [this.#stored.get(mark) ?? [], this.#writes.get(mark) ?? []];
     if (!stored.some((change) => isUnder(PREFIXES.data, change))) {
       // A recipe may write a key again, as a saga does with its record after each step.
-      const keys = new Set(stored.map(({ key }) => key));
-      // A service moves a send that has failed to another key.
-      for (const { key, value, revision } of this.#observed)
-        if (value === undefined && stored.some((put) => put.revision === revision && put.key !== key)) keys.delete(key);
+      const keys = new Set<string>();
+      // A service moves a send that has failed to another key, and back to the same dead letter if it fails again.
+      for (const change of this.#observed) {
+        const { key, value, revision } = change;
+        if (stored.includes(change)) keys.add(key);
+        else if (value === undefined && stored.some((put) => put.revision === revision && put.key !== key))
+          keys.delete(key);
+      }
       this.#expectCount(`${mark} was stored`, keys.size, effects, 1);
       return;
     }
