@@ -8,7 +8,7 @@ import type { CallOptions } from '../../../connection/options.js';
 import { op, when } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { commitRepeatable } from '../../shared/commits.js';
-import { utf8 } from '../../shared/reader.js';
+import { parsed } from '../../shared/reader.js';
 import { codecOf, type Definition } from '../definition.js';
 import { itemsOf, type StoredValue, type StoredWork } from '../stored/items.js';
 import type { Forms } from './forms.js';
@@ -60,15 +60,6 @@ class Findings {
       count,
       message: `${problem} (${count === 1 ? example : `${count} times, as in ${example}`})`,
     }));
-  }
-}
-
-/** The parsed value, or undefined if it is no JSON, which no definition reads. */
-export function parsedOf({ kv }: StoredValue): unknown {
-  try {
-    return JSON.parse(utf8(kv.value));
-  } catch {
-    return undefined;
   }
 }
 
@@ -166,7 +157,8 @@ class Survey {
       if (isLost) this.obstacles.add(subject, problem, example);
       return;
     }
-    const stored = parsedOf(item);
+    // No definition reads a value that is no JSON.
+    const stored = parsed(kv.value);
     if (stored === undefined || !this.#addForm(subject, forms, stored, isChecked, example) || !isChecked) return;
     const codec = codecOf(definition, keys, place, name);
     const { error } = await codec.decode(id, kv.value);

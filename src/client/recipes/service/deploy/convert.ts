@@ -11,11 +11,11 @@ import type { CallOptions } from '../../../connection/options.js';
 import { op, when } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { commitOnce } from '../../shared/commits.js';
-import { utf8 } from '../../shared/reader.js';
+import { parsed, utf8 } from '../../shared/reader.js';
 import { codecOf, type Definition } from '../definition.js';
 import { itemsOf, type StoredValue, type StoredWork } from '../stored/items.js';
 import { encodeSend } from '../stored/sends.js';
-import { parsedOf, readServed, refuseOtherVersions, type Served } from './check.js';
+import { readServed, refuseOtherVersions, type Served } from './check.js';
 import { type Forms, formsOf } from './forms.js';
 import { conversionsOf, type Description, newestInUse } from './manifest.js';
 import { routeOf, updated } from './routes.js';
@@ -65,7 +65,7 @@ class Converter {
   async #ofValue(item: StoredValue): Promise<Uint8Array | undefined> {
     const { keys, place, collection, id, kv } = item;
     const forms = this.#definition[place].has(collection) ? this.#definition.forms.get(collection) : undefined;
-    const stored = forms && parsedOf(item);
+    const stored = forms && parsed(kv.value);
     if (forms === undefined || stored === undefined) return undefined;
     const hasLater = hasLaterForm(forms, stored);
     const isRewritable = hasLater
